@@ -125,7 +125,8 @@ pub enum Done {
 }
 
 impl Done {
-    /// The target of the command for the audit log: an id or a word; empty if there is none.
+    /// Returns the target of the command for the audit log: an id or a word; empty if there is
+    /// none.
     pub(crate) fn target(&self) -> String {
         match self {
             Self::Product(product, _) | Self::ParentProduct(product, ..) => product.id.to_string(),
@@ -512,15 +513,16 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns whether refusing early needs a linearizable read: the refusal becomes wrong as soon
-    /// as a certain row exists, and the customer may already know of that row. Refusals for time or
-    /// stock may be based on slightly stale rows.
+    /// Returns whether a node needs a linearizable read before it gives this refusal without
+    /// proposing the command. That holds for refusals such as `NotFound`, which a newly created row
+    /// would make wrong. Refusals for time or stock may be based on slightly stale state.
     pub const fn needs_current_rows(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
-    /// Returns whether a rule may write although it refuses: a wrong code is counted, an account
-    /// gets its code beyond its mailbox's limit, and a reused refresh token closes its session.
+    /// Returns whether a command that gets this refusal may still change the state. For example, a
+    /// wrong code is counted, an existing account still gets its code when its mailbox is
+    /// rate-limited, and a reused refresh token closes its session.
     pub(crate) const fn may_write(&self) -> bool {
         matches!(
             self,
@@ -532,8 +534,9 @@ impl Refusal {
         )
     }
 
-    /// Returns whether the refusal is stored in a receipt. Temporary refusals are not, because a
-    /// retry may come from a valid session or after the wait.
+    /// Returns whether the refusal is stored under the idempotency key, so that a retry gets it
+    /// again. Temporary refusals are not, because a retry may come from a valid session or after
+    /// the wait.
     pub(crate) const fn is_lasting(&self) -> bool {
         !matches!(
             self,

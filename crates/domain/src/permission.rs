@@ -34,7 +34,7 @@ pub const fn allows(actor: Actor, needs: Needs) -> bool {
     }
 }
 
-/// Whether the actor has a permission.
+/// Returns whether the actor has a permission.
 pub const fn may(actor: Actor, permission: Permission) -> bool {
     match actor {
         Actor::User { role, .. } => permission.allows(role),

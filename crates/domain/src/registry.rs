@@ -230,21 +230,22 @@ macro_rules! rows {
                 }
             }
 
-            /// Its table.
+            /// Returns the id of the table that stores this row.
             pub const fn table(&self) -> TableId {
                 match self {
                     $($(#[$cfg])? Self::$kind(_) => <$kind as Row>::TABLE),*
                 }
             }
 
-            /// Its key, as bytes.
+            /// Returns the row's primary key, encoded as bytes.
             pub fn key(&self) -> Key {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => Key::of(&row.key())),*
                 }
             }
 
-            /// Its version and stamps.
+            /// Returns the row's version and when it was created and updated, or `None` if its type
+            /// does not record them.
             pub fn stamp(&self) -> Option<RowStamp> {
                 match self {
                     $($(#[$cfg])? Self::$kind(row) => row.stamp()),*
@@ -285,7 +286,8 @@ macro_rules! rows {
             is_blob: <$kind as Row>::BLOB,
         }),*];
 
-        /// Calls the visitor with the kind of a table; `None` if this release has no such table.
+        /// Calls the visitor with the row type that `table` stores. Returns `None` if this release
+        /// has no such table.
         pub fn visit_kind<V: KindVisitor>(table: TableId, visitor: V) -> Option<V::Output> {
             match table {
                 $($(#[$cfg])? <$kind as Row>::TABLE => Some(visitor.kind::<$kind>()),)*
@@ -320,7 +322,8 @@ macro_rules! timers {
         }
 
         impl DueRow {
-            /// The row that a key of [`Due`] names; `None` for a kind without due times.
+            /// Converts a table and id from the timer index [`Due`] into a typed row id. Returns
+            /// `None` if that table's rows have no timers.
             pub(crate) fn of(table: TableId, id: u128) -> Option<Self> {
                 match table {
                     $(<$kind as Row>::TABLE => Key::of(&id).decode().map(Self::$kind),)*

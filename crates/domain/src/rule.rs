@@ -15,7 +15,7 @@ pub(crate) trait Rule: Versioned {
     /// The feature level that introduces the command.
     const SINCE: Level = Level::FIRST;
 
-    /// The feature level that this command needs with the values that it holds.
+    /// Returns the feature level that this command needs with the values that it holds.
     fn since(&self) -> Level {
         Self::SINCE
     }

@@ -74,7 +74,8 @@ impl Slots {
         self.rows.iter().filter(|slot| slot.written)
     }
 
-    /// Appends the writes, by table and key. A row that was created and deleted is no change.
+    /// Appends a `Change` for each written row to `changes`, sorted by table and key. Skips rows
+    /// that were both created and deleted in this decision.
     pub(crate) fn append_to(mut self, changes: &mut Vec<Change>) {
         changes.extend(self.sorted.into_iter().filter_map(|(table, at)| {
             let slot = self.rows.get_mut(at).filter(|slot| slot.written)?;

@@ -68,7 +68,8 @@ impl Rule for Tick {
     }
 }
 
-/// Handles due rows before a command: more of them if the command is a Tick.
+/// Runs a limited batch of due timers, such as order expiries, before a command is decided. The
+/// batch is larger if `is_tick`, meaning that the command is the housekeeping command `Tick`.
 pub(crate) fn sweep<V: View>(draft: &mut Draft<'_, V>, is_tick: bool) {
     if draft.base_next_due().is_none_or(|at| draft.now() < at) {
         return;
@@ -205,7 +206,8 @@ fn is_due(due_at: Option<Millis>, now: Millis) -> bool {
     due_at.is_some_and(|at| at <= now)
 }
 
-/// Whether another due row can be handled in this log entry.
+/// Returns whether this log entry's limit on changes leaves room for another step of background
+/// work, such as running a timer.
 pub(crate) fn has_room<V: View>(draft: &Draft<'_, V>) -> bool {
     fits(draft, BACKGROUND_CHANGES_MAX)
 }

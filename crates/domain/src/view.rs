@@ -22,13 +22,14 @@ pub trait View {
     /// Reads the row of type `R` with this key, if there is one.
     fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>>;
 
-    /// Keys of an index from `first` to `last`, both included.
+    /// Returns up to `limit` keys of the index `I` in ascending order, from `first` to `last`
+    /// inclusive.
     fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key>;
 
-    /// Rows of a table from `first` on.
+    /// Returns up to `limit` rows of type `R` in key order, starting at the key `first`.
     fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>>;
 
-    /// The earliest due time of all rows.
+    /// Returns when the earliest timer of any row is due, or `None` if no timer is set.
     fn next_due(&self) -> Option<Millis> {
         self.scan::<Due>(FIRST_DUE, LAST_DUE, 1).first().map(|(at, ..)| *at)
     }
@@ -43,12 +44,13 @@ pub trait View {
         self.get::<Shop>(()).unwrap_or_default()
     }
 
-    /// Returns how far retention has progressed through the journal.
+    /// Returns the revisions up to which old receipts and events have been deleted.
     fn retention(&self) -> Retention {
         self.get::<Retention>(()).map(|row| *row).unwrap_or_default()
     }
 
-    /// The feature level.
+    /// Returns the cluster's feature level, which is the version of its rules and stored formats.
+    /// The default is the first.
     fn level(&self) -> Level {
         self.get::<FeatureLevel>(()).map_or(Level::FIRST, |row| row.level())
     }

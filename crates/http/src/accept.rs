@@ -51,7 +51,8 @@ impl Accept {
         self.takes_zstd.then_some(Encoding::Zstd).or(gzip)
     }
 
-    /// Whether the client has the body already. If so, the response becomes a 304.
+    /// Returns whether the client's `If-None-Match` matches the response's `ETag`. If so, also
+    /// turns the response into a 304 without `Content-Type`.
     pub fn is_unmodified(&self, response: &mut Response) -> bool {
         let tag = response.headers().get(header::ETAG);
         let is_known = self.known.as_ref().zip(tag).is_some_and(|(known, tag)| names(known, tag));
@@ -63,7 +64,8 @@ impl Accept {
     }
 
     /// Applies content negotiation to a read's response, and returns the body to send: empty if the
-    /// client has it, compressed if it is long.
+    /// client has it, compressed if it is long. Sets the status 304 or the encoding headers on
+    /// `response` to match.
     pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         if self.is_unmodified(response) {
             return Bytes::new();
@@ -81,7 +83,8 @@ impl Accept {
     }
 }
 
-/// Whether `If-None-Match` names a tag; weak ones count too (RFC 9110, 13.1.2).
+/// Returns whether the `If-None-Match` value `known` is `*` or lists the entity tag `tag`. Weak
+/// tags count too (RFC 9110, 13.1.2).
 fn names(known: &HeaderValue, tag: &HeaderValue) -> bool {
     let strong = |tag: &str| tag.trim().trim_start_matches("W/").to_owned();
     let (Ok(known), Ok(tag)) = (known.to_str(), tag.to_str()) else { return false };

@@ -98,7 +98,7 @@ impl Content {
         self.is_static
     }
 
-    /// Its bytes, not compressed.
+    /// Returns the uncompressed bytes.
     pub const fn plain(&self) -> &Bytes {
         &self.plain
     }

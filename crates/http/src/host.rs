@@ -23,8 +23,8 @@ use firstcome_domain::Role;
 pub trait Host: Send + Sync {
     /// Responds to a call of the API.
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response>;
-    /// Returns the default address of the buyer with this access token, from this node's rows.
-    /// `None` if the page has to ask the API, for the address or for the error.
+    /// Returns the default shipping address of the buyer with this access token, from this node's
+    /// local state. On `None`, the page has to call the API to get the address or the error.
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
     /// Returns the current role of a token's user, if the token is valid.
     fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>>;
@@ -68,14 +68,16 @@ pub trait Host: Send + Sync {
     fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>>;
     /// Decrypts a form that `seal_form` encrypted.
     fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>>;
-    /// The shop in this node's rows, if they can be read.
+    /// Returns the shop's profile and state from this node's local copy, or `None` if that cannot
+    /// be read.
     fn shop(&self) -> Option<ShopState>;
-    /// The width and height of an uploaded picture in this node's rows.
+    /// Returns the width and height of an uploaded picture, or `None` if this node does not know
+    /// it.
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)>;
     /// Returns the shop's defaults from this node's configuration.
     fn defaults(&self) -> ShopDefaults;
-    /// Returns the URL of the shop's address, if this `Host` header has one of the shop's other
-    /// names.
+    /// Returns the URL of the shop's main domain to redirect to, if the `Host` header `host` names
+    /// one of its other domains. Otherwise returns `None`.
     fn redirect_from(&self, host: &str) -> Option<String>;
     /// Fetches the metrics of another node.
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;

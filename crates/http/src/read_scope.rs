@@ -36,8 +36,9 @@ impl ReadScope {
         CURRENT.try_with(Cell::get).ok()
     }
 
-    /// Records a write of the running page, if there is one. Without a revision the write's outcome
-    /// is unknown, so later reads need a new read index.
+    /// Records that the page being rendered has written at revision `decided`, so that its later
+    /// reads see the write. `None` means that the outcome is unknown, so they need a new
+    /// consistency check. Does nothing outside a page.
     pub fn note_write(decided: Option<Revision>) {
         let Some(scope) = Self::current() else { return };
         let scope = match decided {

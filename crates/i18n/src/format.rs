@@ -5,9 +5,8 @@ use jiff::civil::Date;
 use crate::{Args, Locale, Value, Zone};
 
 impl Locale {
-    /// An amount of minor units with its currency: `$1,234.50`, `CHF 12.00`.
-    ///
-    /// `exponent` is the currency's number of decimals.
+    /// Formats an amount of minor units with its currency: `$1,234.50`, `CHF 12.00`. `exponent` is
+    /// the currency's number of decimals.
     pub fn money(self, amount: i64, exponent: u8, currency: &str) -> String {
         let mut number = self.decimal(amount.unsigned_abs(), exponent);
         if currency == "CHF" && self.format("format-decimal-separator", None) == "," {
@@ -25,7 +24,7 @@ impl Locale {
         if amount < 0 { format!("-{number}") } else { number }
     }
 
-    /// A span of time, in the largest unit that keeps it exact: `2 hours`, `90 minutes`.
+    /// Formats a duration in the largest unit that keeps it exact: `2 hours`, `90 minutes`.
     pub fn span(self, seconds: i64) -> String {
         let (id, unit) = match seconds {
             all if all % 86_400 == 0 => ("format-days", 86_400),
@@ -36,7 +35,7 @@ impl Locale {
         self.pattern(id, [("count", (seconds / unit).into())])
     }
 
-    /// A rate in hundredths of a percent, with the decimals that it needs: `19%`, `7.7%`.
+    /// Formats hundredths of a percent as a percentage, without trailing zeros: `19%`, `7.7%`.
     pub fn percent(self, basis_points: u16) -> String {
         let number = match u64::from(basis_points) {
             points if points.is_multiple_of(100) => self.decimal(points / 100, 0),
@@ -46,7 +45,8 @@ impl Locale {
         self.pattern("format-percent", [("number", number.into())])
     }
 
-    /// An instant to the minute, with the zone: `Fri, Oct 23, 2026, 10:00 AM CEST`.
+    /// Formats milliseconds since 1970 as a date and time in `zone`:
+    /// `Fri, Oct 23, 2026, 10:00 AM CEST`.
     pub fn date_time(self, ms: i64, zone: &Zone) -> String {
         self.instant(ms, zone, "%M")
     }
@@ -56,17 +56,18 @@ impl Locale {
         self.instant(ms, zone, "%M:%S")
     }
 
-    /// The day on which an instant falls in a zone: `Oct 23, 2026`.
+    /// Formats milliseconds since 1970 as a date in `zone`: `Oct 23, 2026`.
     pub fn date(self, ms: i64, zone: &Zone) -> String {
         self.day(zone.local(ms).date())
     }
 
-    /// A day that belongs to no zone, given as `2026-10-23`. Any other text is returned as it is.
+    /// Formats an ISO date such as `2026-10-23` for this locale, without any time zone conversion.
+    /// Any other text is returned as it is.
     pub fn calendar_date(self, date: &str) -> String {
         date.parse().map_or_else(|_| date.to_owned(), |date| self.day(date))
     }
 
-    /// The name of a country, or its ISO 3166-1 code if the catalogue has none.
+    /// Returns the name of a country, or its ISO 3166-1 code if the catalogue has none.
     pub fn country(self, code: &str) -> String {
         self.lookup(&format!("country-name-{code}"), None).unwrap_or_else(|| code.to_owned())
     }
@@ -95,7 +96,8 @@ impl Locale {
         self.pattern("format-date", args)
     }
 
-    /// `units / 10^exponent`, with the whole part in groups of three.
+    /// Formats `units / 10^exponent` with `exponent` decimals, and this locale's thousands and
+    /// decimal separators.
     fn decimal(self, units: u64, exponent: u8) -> String {
         let places = usize::from(exponent);
         let digits = format!("{units:0width$}", width = places + 1);

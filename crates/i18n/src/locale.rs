@@ -48,12 +48,13 @@ impl Locale {
     /// The default, and the fallback for a missing text.
     pub const ENGLISH: Self = Self(0);
 
-    /// Every language, English first.
+    /// Returns every supported locale, English first.
     pub fn all() -> impl Iterator<Item = Self> {
         (0..SOURCES.len()).map(Self)
     }
 
-    /// The language with this tag, or else with its longest prefix (RFC 4647): `ko-KR` finds `ko`.
+    /// Returns the language with this tag, or else with its longest prefix (RFC 4647): `ko-KR`
+    /// finds `ko`.
     pub fn from_tag(tag: &str) -> Option<Self> {
         let is_alike = |it: &&(&str, &str)| {
             tag.contains('-') && it.1.split(' ').any(|it| it.eq_ignore_ascii_case(tag))
@@ -69,12 +70,12 @@ impl Locale {
         BASES[self.0]
     }
 
-    /// Its position in [`Locale::all`], for tables with one entry per language.
+    /// Returns the locale's position in [`Locale::all`], for tables with one entry per language.
     pub const fn index(self) -> usize {
         self.0
     }
 
-    /// The BCP 47 tag, which is the name of its folder.
+    /// Returns the locale's BCP 47 tag, which also names the folder of its translations.
     pub fn tag(self) -> &'static str {
         SOURCES[self.0].0
     }

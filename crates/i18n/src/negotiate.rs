@@ -3,8 +3,8 @@
 use crate::Locale;
 
 impl Locale {
-    /// The language that an `Accept-Language` value prefers, by weight and then by order, if the
-    /// catalogue has any that it names.
+    /// Returns the language that an `Accept-Language` value prefers, by weight and then by order,
+    /// if the catalogue has any that it names.
     pub fn negotiate(accept_language: &str) -> Option<Self> {
         Self::best(accept_language, Some)
     }

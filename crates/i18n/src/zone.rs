@@ -30,17 +30,18 @@ pub enum LocalTimeError {
 }
 
 impl Zone {
-    /// The zone with this IANA name; UTC if there is no name, or this release does not know it.
+    /// Returns the zone with this IANA name; UTC if there is no name, or this release does not know
+    /// it.
     pub fn named(name: Option<&str>) -> Self {
         Self(name.and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC))
     }
 
-    /// Its IANA name, such as `Europe/Berlin`.
+    /// Returns the zone's IANA name, such as `Europe/Berlin`.
     pub fn name(&self) -> &str {
         self.0.iana_name().unwrap_or("UTC")
     }
 
-    /// The zone for calendar arithmetic.
+    /// Returns the underlying `jiff` time zone, for calendar arithmetic.
     pub const fn jiff(&self) -> &TimeZone {
         &self.0
     }
@@ -69,12 +70,14 @@ impl Zone {
         }
     }
 
-    /// The value of a `datetime-local` field, to the minute: `2026-10-23T10:00`.
+    /// Formats milliseconds since 1970 as local time in this zone, for an HTML `datetime-local`
+    /// field: `2026-10-23T10:00`.
     pub fn local_input(&self, ms: i64) -> String {
         self.local(ms).strftime("%Y-%m-%dT%H:%M").to_string()
     }
 
-    /// What the zone is called at an instant: `CET`, `CEST`, or `UTC-3` if it has no abbreviation.
+    /// Returns the zone's abbreviation at an instant, such as `CEST`, or an offset such as `UTC-3`
+    /// if it has none.
     pub fn abbreviation(&self, ms: i64) -> String {
         let info = self.0.to_offset_info(timestamp(ms));
         if !info.abbreviation().starts_with(['+', '-']) {

@@ -1,6 +1,6 @@
 //! Trims and normalises the blanks in typed, pasted or saved text.
 
-/// The text without the blanks at its ends.
+/// Trims white space and invisible characters from both ends of a text.
 pub fn trim(text: &str) -> &str {
     text.trim_matches(is_blank)
 }
@@ -11,14 +11,14 @@ pub fn filled(text: &str) -> Option<&str> {
     Some(trim(text)).filter(|text| !text.is_empty())
 }
 
-/// Whether a character is white space of any kind, or invisible.
+/// Returns whether a character is white space of any kind, or invisible.
 pub fn is_blank(c: char) -> bool {
     // The Hangul fillers and the empty Braille pattern look like a space.
     c.is_whitespace() || is_invisible(c) || matches!(c, '\u{2800}' | '\u{3164}' | '\u{ffa0}')
 }
 
-/// Whether a character takes no room: a soft hyphen, a zero-width space or joiner, a mark of
-/// writing direction, or a byte order mark.
+/// Returns whether a character takes no room: a soft hyphen, a zero-width space or joiner, a mark
+/// of writing direction, or a byte order mark.
 pub fn is_invisible(c: char) -> bool {
     matches!(
         c,
@@ -33,10 +33,10 @@ pub fn is_invisible(c: char) -> bool {
     )
 }
 
-/// The trimmed text with one form of each character that has several: full-width letters and
-/// digits, spaces, dashes and apostrophes become ASCII, and invisible characters are dropped.
+/// Trims and normalizes a text: full-width letters and digits, spaces, dashes and apostrophes
+/// become ASCII, and invisible characters are dropped.
 ///
-/// This is less than Unicode's NFKC, which would turn `10²` into `102`.
+/// This does less than Unicode's NFKC, which would turn `10²` into `102`.
 pub fn fold(text: &str) -> String {
     let shifted = |c: char, from: char, to: char| {
         char::from_u32(u32::from(c) - u32::from(from) + u32::from(to)).unwrap_or(c)

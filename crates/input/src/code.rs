@@ -8,8 +8,8 @@ use crate::blank;
 /// The length of an id after its prefix.
 const ID_CHARS: usize = 26;
 
-/// A token or a code without blanks and invisible marks, and with ASCII for full-width forms and
-/// dashes. Its case stays.
+/// Removes all white space and invisible characters from a token or code, and converts full-width
+/// forms and dashes to ASCII. Keeps its case.
 pub fn tidy(text: &str) -> Cow<'_, str> {
     if text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Cow::Borrowed(text);
@@ -19,7 +19,8 @@ pub fn tidy(text: &str) -> Cow<'_, str> {
     Cow::Owned(code)
 }
 
-/// A code in capitals, such as that of a country or a currency.
+/// Normalizes a code, such as that of a country or a currency: removes white space and invisible
+/// characters, and converts it to upper case.
 pub fn capitals(text: &str) -> Cow<'_, str> {
     let code = tidy(text);
     if has_lower_case(&code) { Cow::Owned(code.to_ascii_uppercase()) } else { code }
@@ -31,8 +32,9 @@ pub fn ungrouped(text: &str) -> String {
     tidy(text).replace('-', "")
 }
 
-/// An id as the shop writes it: `ord_` and 26 capitals or digits. Other text, such as the number of
-/// an order, is only tidied.
+/// Normalizes a pasted id to a lower-case prefix such as `ord_` and 26 capitals or digits, without
+/// quotes or `#`. Other text, such as an order number, only has its blanks removed and full-width
+/// forms converted.
 pub fn id(text: &str) -> Cow<'_, str> {
     let text = tidy(text);
     let bare = text.trim_matches(['"', '\'', '`', '#']);
@@ -51,7 +53,8 @@ fn has_lower_case(text: &str) -> bool {
     text.bytes().any(|byte| byte.is_ascii_lowercase())
 }
 
-/// What is inside `="0123"`, `"0123"` or `'0123`, which make a spreadsheet keep digits as text.
+/// Strips the quoting from `="0123"`, `"0123"` or `'0123`, which makes a spreadsheet keep digits as
+/// text. Returns `None` if the text is not quoted that way.
 pub(crate) fn unwrapped(text: &str) -> Option<&str> {
     let quoted = text.strip_prefix('=').unwrap_or(text).strip_prefix('"');
     let quoted = quoted.and_then(|rest| rest.strip_suffix('"'));
@@ -59,13 +62,13 @@ pub(crate) fn unwrapped(text: &str) -> Option<&str> {
     quoted.or_else(marked).map(str::trim)
 }
 
-/// Whether a text is one or more ASCII digits.
+/// Returns whether a text is one or more ASCII digits.
 pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether a text is a number as a spreadsheet shortens it: `6.821E+11`, `6,82E+11` or `7E11`. A code
-/// such as `12345E678` is not.
+/// Returns whether a text is a number as a spreadsheet shortens it: `6.821E+11`, `6,82E+11` or
+/// `7E11`. A code such as `12345E678` is not.
 pub(crate) fn is_shortened(text: &str) -> bool {
     let Some((mantissa, exponent)) = text.split_once(['E', 'e']) else { return false };
     let mantissa = mantissa.trim_start_matches(['+', '-']).trim_end();

@@ -45,7 +45,8 @@ pub enum DateError {
     Time,
 }
 
-/// Reads a day. The time of midnight, which spreadsheets add, may follow it.
+/// Parses a calendar date in a common numeric form, or with a month's name. It may be followed by a
+/// time of midnight, which spreadsheets add. Fails if the order of day and month is ambiguous.
 pub fn read(text: &str) -> Result<Date, DateError> {
     let text = blank::fold(text).to_lowercase();
     let text = without_midnight(&text)?;
@@ -102,7 +103,8 @@ fn without_midnight(text: &str) -> Result<&str, DateError> {
     Ok(date.trim_end_matches("오전").trim_end_matches('t'))
 }
 
-/// The numbers of a text, and the month if it is named.
+/// Splits a lower-case date into its groups of digits (at most four), and the month's number if it
+/// is given by name. Skips weekdays and filler words, and fails on any other word.
 fn parts(text: &str) -> Result<(Vec<&str>, Option<u16>), DateError> {
     if !text.chars().all(|c| c.is_ascii_digit() || c.is_alphabetic() || " -/.,()'".contains(c)) {
         return Err(DateError::Invalid);

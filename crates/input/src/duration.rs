@@ -42,7 +42,8 @@ pub enum DurationError {
     TooLong,
 }
 
-/// Reads numbers with units, the largest first, into whole milliseconds. Only `0` needs no unit.
+/// Parses a duration such as `1h 30m`, with the largest unit first. It must come to whole
+/// milliseconds. Only `0` needs no unit.
 pub fn read(text: &str) -> Result<Duration, DurationError> {
     let text = blank::trim(text).to_lowercase();
     if text == "0" {

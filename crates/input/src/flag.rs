@@ -25,7 +25,8 @@ pub enum FlagError {
     Invalid,
 }
 
-/// Reads `true`, `Y`, `1`, `예`, `WAHR` and their like.
+/// Parses a yes or no in several languages, such as `true`, `N`, `1`, `예` or `WAHR`. Fails on other
+/// text, including a cross, which can mean either.
 pub fn read(text: &str) -> Result<bool, FlagError> {
     let word = word_of(text);
     if is_among(&word, YES) || is_among(&word, CIRCLES) {
@@ -44,7 +45,8 @@ pub fn read(text: &str) -> Result<bool, FlagError> {
     }
 }
 
-/// Returns whether a text is a circle, which means yes where `X` means no.
+/// Returns whether a text is a circle mark such as `O`. In sheets that use circles, a circle means
+/// yes and `X` means no.
 pub fn is_circle(text: &str) -> bool {
     is_among(&word_of(text), CIRCLES)
 }

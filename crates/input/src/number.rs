@@ -64,7 +64,7 @@ pub fn count(text: &str) -> Result<u64, CountError> {
     numeral.scaled(0)?.ok_or(CountError::Fraction)
 }
 
-/// Reads a count that must fit a smaller type.
+/// Parses a non-negative whole number such as `1,000`, and fails if it does not fit `T`.
 pub fn count_as<T: TryFrom<u64>>(text: &str) -> Result<T, CountError> {
     T::try_from(count(text)?).map_err(|_| NumberError::TooLarge.into())
 }

@@ -42,7 +42,8 @@ pub(crate) struct Numeral {
     lone_mark: Option<char>,
 }
 
-/// Splits a folded text into what precedes the number, the number, and what follows it.
+/// Parses the number in a text that `blank::fold` has normalized. Returns the text before it, the
+/// number, and the text after it.
 pub(crate) fn split(text: &str) -> Result<(&str, Numeral, &str), NumberError> {
     // In a spreadsheet, an apostrophe in front marks a cell as text.
     let text = text.strip_prefix('\'').unwrap_or(text);
@@ -94,7 +95,8 @@ impl Numeral {
         self.lone_mark.filter(|_| self.decimals.len() == 3)
     }
 
-    /// Whether this may be `15,000` with a digit too few or too many.
+    /// Returns whether the number's only separator is a comma that is not followed by exactly three
+    /// digits, as in `15,00`, which may be a typo for `15,000`.
     pub(crate) fn may_be_mistyped_thousands(&self) -> bool {
         self.lone_mark == Some(',') && self.decimals.len() != 3
     }
@@ -110,7 +112,7 @@ impl Numeral {
         (self.grouped().whole, decimal.trim_end_matches('0').trim_end_matches('.').to_owned())
     }
 
-    /// The number times ten to the power of `places`; `None` if that is not whole.
+    /// Returns the number times ten to the power of `places`; `None` if that is not whole.
     pub(crate) fn scaled(&self, places: usize) -> Result<Option<u64>, NumberError> {
         let decimals = self.decimals.trim_end_matches('0');
         if decimals.len() > places {
@@ -143,7 +145,8 @@ impl Numeral {
         })
     }
 
-    /// Reads `1만 5천`, `1만 500` and `1.5만`.
+    /// Parses a whole number written with Korean units such as `만` (10,000) and `천` (1,000):
+    /// `1만 5천`, `1만 500` or `1.5만`.
     fn of_words(body: &str) -> Result<Self, NumberError> {
         let part = |text: &str, zeros: usize, below: u64| {
             let numeral = Self::parse(text.trim())?;

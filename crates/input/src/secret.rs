@@ -55,7 +55,7 @@ pub fn read(source: impl Read, bytes_max: usize) -> io::Result<Bytes> {
     if bytes.len() > bytes_max { Err(text::too_large(bytes_max)) } else { Ok(bytes) }
 }
 
-/// The text of a file of secrets, in any encoding that [`text::decode`] reads.
+/// Returns the text of a file of secrets, in any encoding that [`text::decode`] reads.
 pub fn text(bytes: &[u8]) -> Result<Zeroizing<String>, TextError> {
     text::detect_keeping_utf8(bytes).map(|(text, _)| Zeroizing::new(text.into_owned()))
 }
@@ -85,7 +85,7 @@ pub fn pem(text: &str) -> Zeroizing<String> {
     tidy
 }
 
-/// All lines of a file of keys, each without the blanks around it.
+/// Splits a key file's text into trimmed lines, including empty ones.
 pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     text::lines(text).map(|line| line.trim_matches(|c| blank::is_blank(c) || c == END_OF_FILE))
 }
@@ -116,7 +116,8 @@ pub fn phrase(text: &str) -> Result<&str, SecretError> {
     if phrase.contains(is_invisible) { Err(SecretError::Invisible) } else { Ok(phrase) }
 }
 
-/// A password: the one line that is not blank, exactly as it is. Spaces alone are a password too.
+/// Extracts a password from a file's text: its only non-blank line, untrimmed, or else its only
+/// line of spaces. Fails if there is no such line, or more than one.
 pub fn password(text: &str) -> Result<&str, SecretError> {
     match only(text::lines(text).filter(|line| !blank::trim(line).is_empty())) {
         Err(SecretError::Empty) => only(text::lines(text).filter(|line| !line.is_empty())),
@@ -129,7 +130,8 @@ fn only<'t>(mut lines: impl Iterator<Item = &'t str>) -> Result<&'t str, SecretE
     if lines.next().is_some() { Err(SecretError::SeveralLines) } else { Ok(first) }
 }
 
-/// Whether it is `NAME=value`. Base64 has `=` only at its end.
+/// Returns whether `key` looks like the assignment `NAME=value`. Trailing `=` signs do not count,
+/// because they are Base64 padding.
 fn is_assignment(key: &str) -> bool {
     key.trim_end_matches('=').split_once('=').is_some_and(|(name, _)| {
         let name = name.trim_start_matches("export ").trim_end();

@@ -45,7 +45,8 @@ pub enum TimeError {
     Duration(#[from] DurationError),
 }
 
-/// Reads a time. Digits below a millisecond are dropped.
+/// Parses `now`, a relative time such as `+2h`, a date, or a date and time with an optional UTC
+/// offset. Digits below a millisecond are dropped.
 pub fn read(text: &str) -> Result<Time, TimeError> {
     // Word processors write a minus sign for the hyphen.
     let text = blank::trim(text).to_lowercase().replace('\u{2212}', "-");
@@ -68,7 +69,8 @@ pub fn read(text: &str) -> Result<Time, TimeError> {
     instant(local, rest.offset().ok_or(TimeError::Offset)?).map(Time::Instant)
 }
 
-/// The instant at which clocks with this offset show a time.
+/// Converts a local date and time at this UTC offset to milliseconds since 1970. Fails if the
+/// result is out of range.
 pub fn instant(local: DateTime, offset: Offset) -> Result<Millis, TimeError> {
     let at = TimeZone::fixed(offset).to_timestamp(local).map_err(|_| TimeError::Range)?;
     Some(Millis::new(at.as_millisecond())).filter(|at| at.is_valid()).ok_or(TimeError::Range)

@@ -50,7 +50,7 @@ pub enum TrackingError {
 }
 
 impl TrackingError {
-    /// The code of the field error.
+    /// Returns the code of the field error.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Empty => "required",
@@ -62,7 +62,8 @@ impl TrackingError {
     }
 }
 
-/// Reads a tracking number that was typed or sent in a request.
+/// Normalizes a parcel's tracking number, removing a spreadsheet's quoting and number formatting.
+/// Fails if it is empty, too long, without digits, or mangled as in `6.821E+11`.
 pub fn read(text: &str) -> Result<String, TrackingError> {
     let plain = blank::fold(text);
     let text = unwrapped(&plain).unwrap_or(&plain);
@@ -139,7 +140,8 @@ fn is_date(text: &str) -> bool {
     }
 }
 
-/// The digits of a whole number that has zeros as decimals, separators between thousands, or both.
+/// Returns the bare digits of a whole number that has thousands separators or zero decimals, such
+/// as `1,234.00`. Returns `None` for any other text, including plain digits.
 fn formatted_number(text: &str) -> Option<String> {
     let grouped = |text| SEPARATORS.iter().find_map(|mark| without_separators(text, *mark));
     grouped(text).or_else(|| {

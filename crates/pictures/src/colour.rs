@@ -14,8 +14,9 @@ use crate::Error;
 /// The values of a PNG's `gAMA` chunk that stand for sRGB.
 const SRGB_GAMMA: std::ops::Range<f32> = 0.44..0.47;
 
-/// Returns the transform for a file with this embedded profile; `None` if its samples are sRGB
-/// already.
+/// Returns the transform that converts a picture's colours to sRGB, from its `embedded` ICC profile
+/// or a PNG's gamma. Returns `None` if neither applies, so that sRGB is assumed. Fails for a CMYK
+/// JPEG with a CMYK profile.
 pub(crate) fn to_srgb(
     (file, format): (&[u8], ImageFormat),
     embedded: Option<&[u8]>,

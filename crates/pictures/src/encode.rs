@@ -16,8 +16,9 @@ const PALETTE_SAMPLING: i32 = 10;
 /// approximates 255.
 pub(crate) const OPAQUE_FROM: u8 = 248;
 
-/// Encodes RGB or RGBA pixels at the highest quality whose file fits into `bytes_max`. If none fits, returns
-/// the file of the lowest quality, which is then too large.
+/// Encodes pixels at the highest quality that fits into `bytes_max`, or else at the lowest, which
+/// is then too large. Transparent pictures become PNG. Others become JPEG, unless
+/// `prefers_lossless` is set and a PNG fits.
 pub(crate) fn best_within(
     pixels: &DynamicImage,
     prefers_lossless: bool,
@@ -54,7 +55,8 @@ fn jpeg(pixels: &DynamicImage, quality: u8) -> Result<Vec<u8>, Error> {
     Ok(file)
 }
 
-/// Reduces RGBA pixels to 255 colours. Entry 0 of the palette is kept for invisible pixels.
+/// Encodes RGBA pixels as an indexed PNG with 255 colours. Entry 0 of the palette is reserved for
+/// fully transparent pixels.
 fn png_with_palette(pixels: &DynamicImage) -> Result<Vec<u8>, Error> {
     let (all, _) = pixels.as_bytes().as_chunks::<4>();
     let visible: Vec<u8> = all.iter().filter(|it| it[3] > 0).flatten().copied().collect();

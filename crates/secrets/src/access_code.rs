@@ -17,7 +17,8 @@ pub fn codes(keys: &FairnessKeys, batch: [u8; 16], count: u32) -> impl Iterator<
     })
 }
 
-/// The hash of a code, however it was typed; `None` for a blank one.
+/// Normalizes an access code as a buyer entered it, and returns its keyed hash. Returns `None` for
+/// a blank code.
 pub fn hash(keys: &FairnessKeys, typed: &str) -> Option<Digest> {
     let code = normalize(typed);
     (!code.is_empty()).then(|| keys.digest("access_code", &[code.as_bytes()]))

@@ -38,7 +38,7 @@ pub fn email_indexes(
     })
 }
 
-/// The keyed hash that all addresses of one inbox share. Its key never rotates.
+/// Returns the keyed hash that all addresses of one inbox share. Its key never rotates.
 pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
     own.fairness.digest("mailbox", &[email.mailbox().as_bytes()])
 }
@@ -51,7 +51,8 @@ pub fn find(rows: &impl View, own: &ClusterKeys, email: &EmailAddress) -> Option
     rows.get::<User>(id)
 }
 
-/// Seals a new account under its owner's key.
+/// Builds a new account whose e-mail address, profile and password hash are encrypted with its
+/// owner's data key `key`.
 pub fn seal(
     keys: &Keys,
     key: &DataKey,
@@ -85,19 +86,20 @@ pub fn seal_email(
     Ok((number, key.seal(AccountField::Email, address.as_str().as_bytes())?))
 }
 
-/// Seals name and phone number.
+/// Encrypts a user's name and phone number with their data key.
 pub fn seal_profile(key: &DataKey, profile: &Profile) -> Result<Sealed, SealError> {
     let plain = serde_json::to_vec(profile).map_err(|_| SealError::Failed)?;
     key.seal(AccountField::Profile, &plain)
 }
 
-/// Seals the issuer and subject that identify a shop's own user.
+/// Encrypts the token issuer and subject that identify a user of the seller's own login system.
 pub fn seal_name(key: &DataKey, name: &ExternalName) -> Result<Sealed, SealError> {
     let plain = serde_json::to_vec(name).map_err(|_| SealError::Failed)?;
     key.seal(AccountField::External, &plain)
 }
 
-/// Returns the issuer and subject of a shop's own user; `None` for other users.
+/// Decrypts the token issuer and subject of a user from the seller's own login system. Returns
+/// `None` for other users.
 pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, SealError> {
     let Some(sealed) = &user.external else { return Ok(None) };
     let key = DataKey::of(keys, Some(user))?.ok_or(SealError::Failed)?;
@@ -132,7 +134,7 @@ impl<'u> UnlockedAccount<'u> {
         serde_json::from_slice(&plain).map_err(|_| SealError::Failed)
     }
 
-    /// The hash of the password; empty while the account has none.
+    /// Decrypts the account's password hash, which is empty if it has no password.
     pub fn password(&self) -> Result<String, SealError> {
         self.text(AccountField::Password, &self.account.password)
     }

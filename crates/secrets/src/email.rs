@@ -34,7 +34,8 @@ impl EmailAddress {
         Self(Zeroizing::new(text))
     }
 
-    /// Normalises an address, and checks that mail can be sent to it.
+    /// Normalises an e-mail address and validates its syntax, including the position of dots before
+    /// the `@`.
     pub fn parse(typed: &str) -> Result<Self, Invalid> {
         let address = Self::for_lookup(typed)?;
         if address.local().split('.').any(str::is_empty) {
@@ -44,13 +45,15 @@ impl EmailAddress {
         Ok(address)
     }
 
-    /// Normalises an address to find its account. Accounts of release 0.1.0 may have dots where no
-    /// mail can have them.
+    /// Parses and normalises an e-mail address to look up its account, also from forms such as
+    /// `Ann <ann@example.com>`. Unlike `parse`, it accepts misplaced dots before the `@`, because
+    /// accounts of release 0.1.0 may have them.
     pub fn for_lookup(typed: &str) -> Result<Self, Invalid> {
         Self::bare(typed).or_else(|invalid| unwrapped(typed).map_or(Err(invalid), Self::bare))
     }
 
-    /// Parses a bare address, which may be surrounded only by white space.
+    /// Validates and normalises an e-mail address without a display name: trims it, converts it to
+    /// lower case, and converts its domain to ASCII.
     fn bare(typed: &str) -> Result<Self, Invalid> {
         const INVALID: Invalid =
             Invalid::new("invalid", "must be an e-mail address, like ann@example.com");
@@ -87,18 +90,19 @@ impl EmailAddress {
         Ok(Self(address))
     }
 
-    /// The address that mail is sent to, and that the blind index is made of.
+    /// Returns the normalised address, which is used for sending mail and for the account's lookup
+    /// hash.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The part before the `@`.
+    /// Returns the part before the `@`.
     pub fn local(&self) -> &str {
         self.0.split_once('@').map_or("", |(local, _)| local)
     }
 
-    /// What all addresses of one inbox have in common: no `+tag`, and at Gmail no dots. Only for
-    /// counting people: another provider may deliver it to somebody else.
+    /// Returns the address without its `+tag` and, at Gmail, without dots, so that all aliases of
+    /// one inbox are equal. Use it only to count people: mail to it might reach somebody else.
     pub(crate) fn mailbox(&self) -> Zeroizing<String> {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
         // A plus at the start is part of the name, as in a phone number.
@@ -119,8 +123,8 @@ impl EmailAddress {
     }
 }
 
-/// The address in `Ann <ann@example.com>`, in `mailto:ann@example.com`, or between invisible marks.
-/// `None` if the text may name another address too.
+/// Returns the address in `Ann <ann@example.com>`, in `mailto:ann@example.com`, or between
+/// invisible marks. `None` if the text may name another address too.
 fn unwrapped(typed: &str) -> Option<&str> {
     let mut text = blank::trim(blank::trim(typed).trim_end_matches([',', ';']));
     if let Some((name, inside)) = text.strip_suffix('>').and_then(|it| it.split_once('<')) {

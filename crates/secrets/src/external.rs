@@ -42,7 +42,7 @@ impl IdentityClaim {
         Self(hash(CLAIM_LABEL, issuer, value))
     }
 
-    /// The keyed hash that may be stored.
+    /// Returns the keyed hash of this identity claim, which is the form that is safe to store.
     pub fn digest(self, keys: &FairnessKeys) -> Digest {
         keys.digest("claim", &[&self.0])
     }
@@ -64,8 +64,9 @@ impl ExternalName {
     }
 }
 
-/// The id of a shop's user: SHA-256 over label, issuer and subject, each of the two after its
-/// length in 8 bytes, big-endian; the first 16 bytes, with version 8 and variant of a UUID.
+/// Derives a stable local user id from an external token's issuer and subject. It is a version 8
+/// UUID from the first 16 bytes of SHA-256 over a label, the issuer and the subject. The last two
+/// are each prefixed with their length in 8 big-endian bytes.
 pub fn user_id(issuer: &str, subject: &str) -> UserId {
     let id = hash(USER_ID_LABEL, issuer, subject);
     UserId::new(Builder::from_custom_bytes(id).into_uuid().as_u128())

@@ -83,12 +83,12 @@ impl FairnessKeys {
         Some(Self { mac, signing: Ed25519KeyPair::from_seed_unchecked(&seed).ok()? })
     }
 
-    /// The key that verifies signatures.
+    /// Returns the key that verifies signatures.
     pub fn public_key(&self) -> &[u8] {
         self.signing.public_key().as_ref()
     }
 
-    /// The signature of a statement: the same on every node, every time.
+    /// Signs a statement with Ed25519. The signature is the same on every node, every time.
     pub fn sign(&self, statement: &Statement) -> Vec<u8> {
         self.signing.sign(&statement.bytes()).as_ref().to_vec()
     }
@@ -105,7 +105,8 @@ impl FairnessKeys {
         Sha256::digest(self.draw_secret(sale)).into()
     }
 
-    /// A keyed hash for the use that `label` names, short enough for a row's key.
+    /// Returns a keyed hash of `parts`, truncated to 16 bytes to fit a storage key. `label`
+    /// separates the hashes of different purposes.
     pub fn digest(&self, label: &str, parts: &[&[u8]]) -> Digest {
         self.hash(label, parts).first_chunk().copied().unwrap_or_default()
     }

@@ -108,7 +108,8 @@ impl KeyLoader {
         Arc::clone(&self.keys)
     }
 
-    /// What keeps this node from being ready for traffic; empty if it is.
+    /// Returns the reasons why this node is not ready for traffic, including a missing or
+    /// mismatched keyring; empty if it is ready. Reloads the keyring if it has changed.
     pub fn not_ready(&self) -> Vec<String> {
         let mut failing = self.node.not_ready();
         match self.follow() {
@@ -145,7 +146,7 @@ impl KeyLoader {
     }
 
     /// Reports this node's master key versions to the cluster, and keeps comparing them with the
-    /// keyring. Returns when they do not match.
+    /// keyring. Returns when they do not match. Also creates the keyring if the cluster has none.
     pub async fn watch(&self) -> KeyMismatch {
         let mut told = None;
         loop {
@@ -174,7 +175,9 @@ impl KeyLoader {
         }
     }
 
-    /// Loads the keyring that this node has applied, and returns whether there is one.
+    /// Updates the keys in memory from this node's stored keyring, if that is newer. Returns
+    /// `false` if there is no complete keyring yet, and fails if the node's master key does not
+    /// match it.
     pub fn follow(&self) -> Result<bool, KeyringError> {
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(()));
         let Some(row) = row.map_err(KeyringError::Node)? else { return Ok(false) };
@@ -186,8 +189,9 @@ impl KeyLoader {
         Ok(true)
     }
 
-    /// Unwraps the keys of a keyring row; `None` if the row is from an earlier release and lacks
-    /// one.
+    /// Decrypts the cluster keys in a stored keyring. Returns `None` if it is from an earlier
+    /// release and lacks a key for some purpose. Fails if this node's master key versions do not
+    /// match it.
     fn ring_of(&self, row: &keyring::Keyring) -> Result<Option<LoadedKeyring>, KeyMismatch> {
         let cluster = self.node.cluster_uuid();
         let mut mismatch = KeyMismatch::default();
@@ -278,7 +282,8 @@ pub fn next_key(keys: &Keys, row: &keyring::Keyring, purpose: Purpose) -> Option
     seal::wrap(version, purpose, newest.checked_add(1)?, &random_key().ok()?)
 }
 
-/// All keys of the cluster, wrapped by another version. `None` if this node lacks a version.
+/// Returns all cluster keys of the keyring `row`, re-encrypted with the master key version
+/// `version`. Returns `None` if this node lacks that version, or cannot decrypt a key.
 pub fn wrap_again(keys: &Keys, row: &keyring::Keyring, version: u32) -> Option<Vec<ClusterKey>> {
     let version = keys.version(version)?;
     let wrapped = row.keys.iter().map(|KeyringEntry { key, .. }| {

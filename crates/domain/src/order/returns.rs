@@ -64,7 +64,8 @@ impl Rule for OrderReturnLines {
     }
 }
 
-/// Requests the return of these units, or of all returnable units if `lines` is empty.
+/// Opens the buyer's request to return the units in `lines`, or all returnable units if `lines` is
+/// empty. Refuses if the order is not returnable, or its return window has ended.
 fn request<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -125,7 +126,8 @@ pub(super) fn include<V: View>(
     open(draft, order)
 }
 
-/// Ends a requested return whose units have all been refunded in another way.
+/// Drops the order's return request if all its units have been refunded in another way, and
+/// restores the order's earlier status and deadline.
 pub(super) fn end_if_empty<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let is_empty = order.lines.iter().all(|line| line.returning_units() == 0);
     if is_empty && undo_request(draft, order).is_ok() {
@@ -218,8 +220,9 @@ impl Rule for ReturnWithdraw {
     }
 }
 
-/// Accepts a return. If the buyer keeps a part, only the rest is refunded, and the order is then
-/// confirmed unless more of it can still be returned.
+/// Accepts a return and refunds its units. `scrapped` says how many of each line to scrap, and
+/// `movement` whether the others are restocked. The order becomes `Returned` if everything came
+/// back. Otherwise it is confirmed, or resumes its earlier status if more can still be returned.
 pub(super) fn accept<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -59,7 +59,7 @@ impl Status {
         Self::Returned,
     ];
 
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::PaymentPending => "payment_pending",
@@ -75,7 +75,7 @@ impl Status {
         }
     }
 
-    /// Whether the order never changes status again.
+    /// Returns whether the order never changes status again.
     pub const fn is_terminal(self) -> bool {
         match self {
             Self::PaymentFailed
@@ -91,7 +91,8 @@ impl Status {
         }
     }
 
-    /// Whether the order's units are in `sold` (S4).
+    /// Returns whether the units of an order in this status count as sold stock: it was paid, and
+    /// neither canceled nor returned (invariant S4).
     pub const fn is_sold(self) -> bool {
         match self {
             Self::Paid
@@ -172,38 +173,42 @@ optional_fields! {
 }
 
 impl Line {
-    /// Returns the sale whose limit per customer this line's units count towards.
+    /// Returns the sale whose limit per customer this line counts towards, which for a variant is
+    /// the parent sale. Returns `None` for a line from general stock.
     pub fn whole_sale(&self) -> Option<SaleId> {
         let PoolId::Sale(sale) = self.pool else { return None };
         Some(seeded::parent_sale(self.extra.parent_sale).unwrap_or(sale))
     }
 
-    /// Whether it is from this pool, or from a variant of this sale.
+    /// Returns whether this order line was bought from the stock `pool` or, if `pool` is a parent
+    /// sale, from one of its variants.
     pub fn is_from(&self, pool: PoolId) -> bool {
         self.pool == pool || self.extra.parent_sale.map(PoolId::Sale) == Some(pool)
     }
 
-    /// Whether it is of this product, or of one of its variants.
+    /// Returns whether this order line is for `product`, or for one of its variants.
     pub fn is_of(&self, product: ProductId) -> bool {
         self.product == product || self.extra.parent_product == Some(product)
     }
 
-    /// Its units, less those that were refunded.
+    /// Returns the line's ordered quantity, less the units that were refunded.
     pub const fn units_left(&self) -> u32 {
         self.quantity.saturating_sub(self.extra.refunded_quantity)
     }
 
-    /// The price of some of its units, in minor units.
+    /// Returns the line's unit price times `quantity`, in minor units.
     pub fn price_of(&self, quantity: u32) -> i64 {
         self.unit_price.amount.saturating_mul(quantity.into())
     }
 
-    /// The units that the requested return gives back.
+    /// Returns how many of the line's units a return covers: the returnable units, less those that
+    /// the buyer keeps.
     pub const fn returning_units(&self) -> u32 {
         self.returnable_units().saturating_sub(self.extra.kept_quantity)
     }
 
-    /// The units that the buyer may return.
+    /// Returns how many of the line's units the buyer may return: all that were not refunded, or 0
+    /// for a final sale unless its return was granted.
     pub const fn returnable_units(&self) -> u32 {
         if self.extra.is_final_sale && !self.extra.is_return_granted {
             0
@@ -381,7 +386,7 @@ impl Concern {
     pub const ALL: [Self; 4] =
         [Self::Withdrawal, Self::LabelOutdated, Self::CalledOff, Self::RefundHeld];
 
-    /// Returns the number that stands for this variant in keys.
+    /// Returns the number that stands for this variant in storage keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Withdrawal => 0,
@@ -391,7 +396,7 @@ impl Concern {
         }
     }
 
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Withdrawal => "withdrawal",
@@ -412,24 +417,26 @@ pub struct ShippingFee {
 }
 
 impl Order {
-    /// Its payment's id.
+    /// Returns the id of the order's payment.
     pub const fn payment_id(&self) -> PaymentId {
         self.id.payment()
     }
 
-    /// Returns the short order number that people use. Orders of level 1 have none.
+    /// Returns the short order number that people use. Orders of feature level 1 have none.
     pub fn number(&self) -> Option<OrderNumber> {
         self.extra.position.map(|position| OrderNumber { ticket: self.ticket.revision, position })
     }
 
-    /// The lines that still have units, or all lines if none has.
+    /// Returns the order's lines that still have unrefunded units, or all lines if every unit was
+    /// refunded.
     pub fn lines_left(&self) -> impl Iterator<Item = &Line> {
         let has_none = self.lines.iter().all(|line| line.units_left() == 0);
         self.lines.iter().filter(move |line| has_none || line.units_left() > 0)
     }
 
-    /// Returns whether any of the order's remaining units are shipped. For orders of level 1,
-    /// whether it has an address.
+    /// Returns whether the order's remaining lines include goods that require a parcel, whether or
+    /// not it was sent yet. For orders placed at feature level 1, returns whether the order has an
+    /// address.
     pub fn needs_shipping(&self) -> bool {
         match self.extra.position {
             Some(_) => self.lines_left().any(|line| !line.extra.no_shipping),
@@ -442,7 +449,9 @@ impl Order {
         matches!(self.status, Status::PaymentPending | Status::Paid)
     }
 
-    /// Whether its terms let the buyer cancel it once it is paid, from level 3 on.
+    /// Returns whether the terms of a paid order let its buyer cancel it: no remaining line is past
+    /// its cancellation deadline, or is a final sale that needs no shipping. Applies from feature
+    /// level 3 on.
     pub fn has_right_to_cancel(&self, now: Millis) -> bool {
         let is_final = |it: &LineExtra| {
             (it.no_shipping && it.is_final_sale) || it.cancel_until.is_some_and(|end| end <= now)
@@ -451,7 +460,7 @@ impl Order {
     }
 
     /// Returns whether somebody reported that the order arrived, or it has no parcel that could be
-    /// lost. Orders of level 1 do not record whether a delivery was reported.
+    /// lost. Orders of feature level 1 do not record whether a delivery was reported.
     pub fn has_arrived(&self) -> bool {
         let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
         let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
@@ -524,13 +533,15 @@ impl Order {
         self.address.is_none() && self.needs_shipping()
     }
 
-    /// Whether the buyer can request its return, from level 2 on.
+    /// Returns whether the order was shipped or delivered and has returnable units, which lets the
+    /// buyer request a return from feature level 2 on. Does not check the return window.
     pub fn is_returnable(&self) -> bool {
         matches!(self.status, Status::Shipping | Status::Delivered)
             && self.lines.iter().any(|line| line.returnable_units() > 0)
     }
 
-    /// Whether the shop owes money for it, or will if a provider took money after it had ended.
+    /// Returns whether the shop owes the buyer a refund for this order, or may soon, because the
+    /// order ended while a payment attempt is still in progress.
     pub fn may_owe_money(&self) -> bool {
         self.payment.owed() > 0
             || (self.status.is_terminal() && self.payment.status == PaymentStatus::Confirming)
@@ -541,12 +552,13 @@ impl Order {
         self.payment.captures.first().is_some_and(|it| it.provider == Some(Provider::Sandbox))
     }
 
-    /// When it was paid. Unknown for an order that moved on from `Paid` at level 1.
+    /// Returns when the order was paid. Returns `None` if it never was, or if it left the status
+    /// `Paid` at feature level 1, which did not record the time.
     pub fn paid_at(&self) -> Option<Millis> {
         self.extra.paid_at.or((self.status == Status::Paid).then_some(self.entered_at))
     }
 
-    /// Whether it was shipped without a tracking number.
+    /// Returns whether the order is in the status `Shipping` and has no tracking number.
     pub fn lacks_tracking_no(&self) -> bool {
         self.status == Status::Shipping && self.tracking_no.is_none()
     }

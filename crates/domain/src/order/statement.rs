@@ -48,7 +48,7 @@ pub enum WithdrawalEffect {
 }
 
 impl WithdrawalEffect {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Canceled => "canceled",

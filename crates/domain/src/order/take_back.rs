@@ -14,7 +14,8 @@ use crate::stock::row::Reason;
 use crate::view::View;
 
 /// Cancels an unpaid order entirely, or refunds and restocks `units` (one count per line) of a paid
-/// order.
+/// order. A paid order that has no units left ends, unless it is already confirmed. `by` says
+/// whether the buyer or staff caused this.
 pub(super) fn take_back<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -41,15 +41,16 @@ struct RefundPart {
 }
 
 impl RefundPart {
-    /// Returns what the refund adds to a measure of all refunds, such as their tax.
+    /// Returns this refund's share of a figure such as the tax: `measure` of the cumulative amounts
+    /// after the refund, minus `measure` of those before it.
     fn of(&self, measure: fn(&ByRate) -> i64) -> i64 {
         measure(&self.after).saturating_sub(measure(&self.before))
     }
 }
 
 impl Line {
-    /// Applies the tax rate of the shipping rule for the new address, or restores the line's own
-    /// rate.
+    /// Sets the line's tax rate to `rate`, the basis points of the shipping rule for a new address.
+    /// Restores the line's own rate if `rate` is `None`, or the line needs no shipping.
     pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
         let extra = &mut self.extra;
         let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
@@ -60,7 +61,7 @@ impl Line {
 }
 
 impl Order {
-    /// Its total by tax rate, lowest rate first, without the part that has no tax.
+    /// Returns the order's total split by tax rate, lowest rate first, without the tax-free part.
     pub fn tax_shares(&self) -> Vec<TaxShare> {
         let taxed = self.gross().into_iter().filter(|(rate, gross)| *rate > 0 && *gross > 0);
         let share = |(basis_points, gross)| TaxShare {
@@ -78,17 +79,18 @@ impl Order {
         taxed.map(|(basis_points, (gross, tax))| TaxShare { basis_points, gross, tax }).collect()
     }
 
-    /// The tax that its total includes.
+    /// Returns the tax included in the order's total, in minor units.
     pub fn tax(&self) -> i64 {
         tax_of(&self.gross())
     }
 
-    /// The tax that one of its refunds includes.
+    /// Returns the tax included in one of the order's refunds, in minor units. It is 0 for an
+    /// unknown refund, and for that of a late or duplicate payment.
     pub fn refund_tax(&self, refund: RefundId) -> i64 {
         self.refund_parts().iter().find(|it| it.id == refund).map_or(0, |it| it.of(tax_of))
     }
 
-    /// The part of its total that has no tax.
+    /// Returns the part of the order's total that is not taxed, in minor units.
     pub fn tax_free(&self) -> i64 {
         tax_free(&self.gross())
     }
@@ -99,7 +101,7 @@ impl Order {
         self.refund_parts().iter().find(|it| it.id == refund).map(|it| it.of(tax_free))
     }
 
-    /// The tax of the refunds that are confirmed.
+    /// Returns the tax of the refunds that are confirmed.
     pub fn refunded_tax(&self) -> i64 {
         let confirmed =
             self.refund_parts().into_iter().filter(|it| it.status == RefundStatus::Succeeded);
@@ -250,7 +252,7 @@ pub(crate) fn split(amount: i64, weights: &ByRate) -> ByRate {
     added(parts, remainders.into_iter().take(missing).map(|(_, rate)| (rate, 1)))
 }
 
-/// The tax that an amount includes at a rate, rounded half up.
+/// Returns the tax that an amount includes at a rate, rounded half up.
 pub fn included_tax(gross: i64, basis_points: u16) -> i64 {
     let rate = i128::from(basis_points);
     let divisor = WHOLE.saturating_add(rate);

@@ -14,7 +14,8 @@ use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
 use crate::view::View;
 
-/// Unpaid orders on `pool` whose time is over and that this draft has not written, oldest first.
+/// Returns up to `limit` unpaid orders on `pool` whose payment deadline has passed, oldest first.
+/// Skips orders that this decision has already written.
 pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize) -> Vec<OrderId> {
     let first = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let last = (pool, draft.now(), OrderId::new(u128::MAX));
@@ -32,7 +33,9 @@ pub(crate) fn pools(view: &impl View) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// Whether rows that are due by `now` may give units to `pool`.
+/// Returns whether timers that are due by `now`, such as those of expiring orders and returns,
+/// might put units back into `pool`. Errs towards `true`, and is always `true` for a product's
+/// pool.
 pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bool {
     if matches!(pool, PoolId::Product(_)) {
         // A closing sale returns its leftover to the product, and so do expiring orders of a closed
@@ -89,8 +92,8 @@ pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
         || written.any(|order| order.customer == customer && order.may_owe_money())
 }
 
-/// Returns whether a customer has at least `limit` unpaid orders. From level 3 on, orders from a
-/// waitlist do not count.
+/// Returns whether a customer has at least `limit` unpaid orders. From feature level 3 on, orders
+/// from a waitlist do not count.
 pub(crate) fn has_at_least<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -111,7 +114,7 @@ pub(crate) fn has_at_least<V: View>(
     orders.filter(|order| counts(order)).count() >= limit
 }
 
-/// How many unpaid orders a customer has, counted up to `limit`.
+/// Returns how many unpaid orders a customer has, counted up to `limit`.
 fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize {
     let mine = |order: &Order| order.customer == customer && order.status == Status::PaymentPending;
     let (mut ended, mut begun) = (0usize, 0usize);

@@ -13,8 +13,8 @@ use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Ends an unpaid order. If its payment link in the other shop may still be paid, this only starts
-/// to close the link, and the order ends later.
+/// Ends an unpaid order. If its payment link in the external shop may still be paid, this only
+/// starts to close the link, and the order ends later.
 pub(super) fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -29,8 +29,9 @@ pub(super) fn begin<V: View>(
     draft.put(order)
 }
 
-/// Expires or cancels an unpaid order, as `ending` says, and releases its units. The caller has
-/// already dealt with any payment link.
+/// Expires or cancels an unpaid order, as `ending` says, and cancels its pending payment. Its held
+/// units go back on sale, or are scrapped if `ending` has `restock: false`. The caller has already
+/// dealt with any payment link.
 pub(crate) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -72,8 +72,9 @@ impl OrderWithdraw {
         }
     }
 
-    /// Records the withdrawal as made at `at`, applies its effect to the order, and acknowledges it
-    /// by mail.
+    /// Records the buyer's legal withdrawal from `units` (one count per line) as made at `at`. That
+    /// cancels the order, refunds the units, requests their return, or leaves the decision to
+    /// staff. Mails an acknowledgement, unless the withdrawal only repeats an earlier one.
     pub(super) fn record<V: View>(
         &self,
         draft: &mut Draft<'_, V>,

@@ -21,7 +21,7 @@ pub struct FileId {
 }
 
 impl FileId {
-    /// The id of a file with this content.
+    /// Builds the id of an archive file from its number and the SHA-256 checksum of its content.
     pub fn of(number: u64, content: &[u8]) -> Self {
         Self { number, checksum: Sha256::digest(content).into() }
     }

@@ -31,7 +31,8 @@ pub struct Contents {
 }
 
 impl Contents {
-    /// The rows that a command names; `None` if one has changed or is gone.
+    /// Loads the orders and journal rows that `commit` would archive. Returns `None` if any is
+    /// gone, or an order's version has changed.
     pub fn load(view: &impl View, commit: &ArchiveCommit) -> Option<Self> {
         let orders = commit.orders.iter().map(|(id, version)| {
             view.get::<Order>(*id).filter(|order| order.row.version == *version)
@@ -43,12 +44,13 @@ impl Contents {
         })
     }
 
-    /// Whether there is nothing to archive.
+    /// Returns whether there is nothing to archive.
     pub fn is_empty(&self) -> bool {
         self.orders.is_empty() && self.journal.is_empty()
     }
 
-    /// The command that removes these rows.
+    /// Builds the command that deletes these orders and journal rows from the state, once they are
+    /// archived in `file`.
     pub fn commit(&self, file: FileId) -> ArchiveCommit {
         ArchiveCommit {
             file,
@@ -76,7 +78,7 @@ impl Search {
         Contents { orders: self.orders(view), journal: old_journal(view, now) }
     }
 
-    /// Whether it has looked at every order that is old enough.
+    /// Returns whether the search has examined every order that is old enough to be archived.
     pub const fn is_done(&self) -> bool {
         self.next.is_none()
     }
@@ -116,7 +118,7 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
         && order.row.updated.now < cutoff
 }
 
-/// The oldest rows of the journal that may be archived, as many as fit in a file.
+/// Returns the oldest rows of the journal that may be archived, as many as fit in a file.
 pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
     let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
@@ -142,8 +144,9 @@ pub(super) fn order_cutoff(view: &impl View, now: Millis) -> Option<Millis> {
     Some(cutoff(view, now, view.settings().order_retention_ms?))
 }
 
-/// Returns the cutoff for a retention period. Orders and movements stay at least as long as the
-/// events and receipts that refer to them.
+/// Returns the time before which rows may be archived: `now` minus `retention_ms`, rounded down to
+/// `CUTOFF_STEP_MS`. Uses the retention of events or receipts if that is longer, because they refer
+/// to orders and movements.
 fn cutoff(view: &impl View, now: Millis, retention_ms: i64) -> Millis {
     let settings = view.settings();
     let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);

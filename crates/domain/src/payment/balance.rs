@@ -50,7 +50,7 @@ pub enum TransferStatus {
 }
 
 impl TransferStatus {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Received => "received",

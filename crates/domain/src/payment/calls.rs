@@ -52,7 +52,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Returns the delay before the order's next call to its payment provider or the other shop.
+/// Returns the delay before the order's next call to its payment provider or the external shop.
 fn pause_ms<V: View>(draft: &Draft<'_, V>, order: &Order) -> i64 {
     let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
     let next = order.payment.next_call();

@@ -15,7 +15,10 @@ use crate::view::View;
 /// The default name of a capture that staff recorded without a provider or a reference.
 pub(super) const OUTSIDE: &str = "outside";
 
-/// Appends a capture and returns its position. If its state is `Pending`, this also requests its refund.
+/// Adds a capture (money received) to the order's payment, clears its unknown-result flag, and
+/// returns the capture's position. From feature level 2 on, this also requests a full refund if
+/// `capture.refund` is `Pending`, and schedules a check or void of any other attempt at the
+/// selected provider.
 pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture: Capture) -> u32 {
     let is_level_2 = draft.level() >= Level::SECOND;
     if is_level_2 {
@@ -35,7 +38,9 @@ pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture:
     position
 }
 
-/// Updates the payment's status and publishes the event, after adding a capture that pays for nothing.
+/// Publishes the refund or duplicate-capture event for money just received that must go back, such
+/// as a late payment. Sets the payment to `RefundPending`, unless an earlier capture keeps it
+/// `Paid`.
 pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) {
     let is_first = order.payment.captures.len() == 1;
     if is_first || order.payment.status != PaymentStatus::Paid {
@@ -52,7 +57,8 @@ pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut O
     publish_refund(draft, order, what, amount, None);
 }
 
-/// Appends a capture of money from the order's balance, and returns its position.
+/// Records `amount` of the order's bank transfers as a capture, and returns the capture's position.
+/// If `refund` is `Pending`, its refund is requested too. Does not lower the deposit.
 pub(super) fn add_from_balance<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -73,7 +79,8 @@ pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: 
     position
 }
 
-/// Records that what is left of the deposit is owed back. Call it when an order stops being unpaid.
+/// Empties the order's deposit (bank transfers not used to pay it), and requests a refund of that
+/// money. Call it when an order stops being unpaid.
 pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let deposit = order.payment.deposit();
     if deposit > 0 {

@@ -52,7 +52,9 @@ impl Rule for PaymentBegin {
     }
 }
 
-/// Records the buyer's payment method. They may change it until they confirm.
+/// Records the buyer's payment method. They may change it until they confirm. A change schedules a
+/// void of the previous method's authorisation. For a checkout in the external shop, this also
+/// requests a payment link.
 fn select<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -145,7 +147,8 @@ fn begin<V: View>(
     Ok(Done::Order(draft.put(order)))
 }
 
-/// Starts a payment attempt, which makes the leader ask the provider for the money.
+/// Starts a payment attempt, which makes the leader ask the provider for the money. Also extends
+/// the payment deadline, by at most the confirmation grace period in total.
 pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if draft.level() >= Level::SECOND {
         order.extra.confirmed_at = Some(draft.now());

@@ -37,8 +37,9 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending
     true
 }
 
-/// Postpones the expiry of an order while its payment link is being created or closed, or was paid
-/// for the wrong total. Returns whether the expiry was postponed.
+/// Postpones the expiry of a due order whose payment link in the external shop is still being
+/// created, was paid for the wrong total, or can still be paid. In the last case, it starts to
+/// close the link. Returns `false` if the order must end now.
 pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let Some(external) = order.payment.extra.external.as_ref().filter(|it| it.ending.is_none())
     else {

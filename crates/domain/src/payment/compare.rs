@@ -30,7 +30,7 @@ use crate::view::View;
 /// After this many failed links, no other is made until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
 
-/// Records the other shop's report about a payment link, and pays, confirms or ends the order
+/// Records the external shop's report about a payment link, and pays, confirms or ends the order
 /// accordingly.
 pub(super) fn apply<V: View>(
     draft: &mut Draft<'_, V>,
@@ -88,8 +88,10 @@ pub(super) fn apply<V: View>(
     Ok(end_or_continue(draft, order))
 }
 
-/// Closes the review of an order. If the mismatch cannot be accepted, the links are read again, which
-/// opens the review anew unless the shops agree by then.
+/// Accepts the order's open mismatch with the external shop, if that is allowed, and schedules a
+/// new read of its payment links. Accepting a different total pays the order, and accepting a
+/// shipped late payment writes off its units. Any other mismatch opens the review again unless the
+/// shops agree by then.
 pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let found = mismatch::open(&order).filter(|it| mismatch::can_be_accepted(&order, *it));
     if let Some(found) = found {
@@ -114,8 +116,8 @@ pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) 
     draft.put(order)
 }
 
-/// Takes the units that the other shop has shipped without a sale out of stock, as far as any are free, so
-/// that they are not sold a second time.
+/// Scraps as many available units as the order's lines name, or as many as are left. The external
+/// shop has shipped them although they were not sold here, so they must not be sold again.
 fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     for line in &order.lines {
         let pool = free_units_of(draft, line.pool);
@@ -135,8 +137,8 @@ fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     !has_taken_money && (report.seen.state.is_paid() || is_new_link)
 }
 
-/// Merges a new report about the other shop's order with the previous one, which supplies a missing
-/// number or host. A deleted order also keeps its total.
+/// Merges a new report about the external shop's order with the previous one, which supplies a
+/// missing number or host. A deleted order also keeps its total.
 fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> ExternalOrderState {
     let Some(known) = known else { return new.clone() };
     let shop = known.shop.clone().or_else(|| new.shop.clone());
@@ -146,7 +148,7 @@ fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> Extern
     ExternalOrderState { number: new.number.clone().or(known.number), shop, ..new.clone() }
 }
 
-/// Returns the next phase of a payment link, given the local order and the state that the other
+/// Returns the next phase of a payment link, given the local order and the state that the external
 /// shop reported.
 fn next_phase<V: View>(
     draft: &mut Draft<'_, V>,
@@ -240,8 +242,8 @@ fn dispute(order: &mut Order, number: u32) {
     }
 }
 
-/// Schedules the cancellation of an order whose payment link was closed in the other shop. It takes
-/// effect after the link's grace period.
+/// Schedules the cancellation of an order whose payment link was closed in the external shop. It
+/// takes effect after the link's grace period.
 fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -253,7 +255,9 @@ fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Extends the hold for a bank transfer, if the shop allows that and has not done so for this order.
+/// Extends the payment deadline of an order whose buyer chose a bank transfer in the external shop,
+/// notifies the buyer, and drops any pending end of the order. Does so once per order, and only if
+/// a time for such transfers is configured.
 fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let Some(hold_ms) = transfer_ms(draft) else { return };
     let extra = &mut order.payment.extra;
@@ -289,8 +293,8 @@ fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
     put_if_changed(draft, order)
 }
 
-/// Returns how long units are held for a bank transfer chosen in the other shop, or `None` if that
-/// is not configured.
+/// Returns how long units are held for a bank transfer chosen in the external shop, or `None` if
+/// that is not configured.
 fn transfer_ms<V: View>(draft: &mut Draft<'_, V>) -> Option<i64> {
     draft.get::<SettingsExtra>(())?.external_transfer_ms
 }

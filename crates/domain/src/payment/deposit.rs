@@ -26,7 +26,9 @@ pub(super) fn arrived<V: View>(
     Transfer { amount, received_at, reference, status: TransferStatus::Received }
 }
 
-/// Records a transfer for an order in any status, and tells the buyer what became of it.
+/// Records a bank transfer for an order in any status, and tells the buyer what became of it. The
+/// money counts towards an unpaid order, which becomes paid once its total is covered. Money that
+/// the order does not need is owed back.
 pub(super) fn receive<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -87,7 +89,8 @@ pub(super) fn credit(order: &mut Order, transfer: Transfer) {
     balance.transfers.push(transfer);
 }
 
-/// Pays an order whose deposit covers its total. It counts as paid from the day on which that much had arrived.
+/// Marks an order as paid whose deposit (the bank transfers so far) covers its total. The payment
+/// is dated when that much had arrived, and any surplus is owed back.
 pub(crate) fn pay_in_full<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
     pay(draft, order, paid_at.unwrap_or(draft.now()))
@@ -105,7 +108,8 @@ pub(super) fn waive<V: View>(
     pay(draft, order, paid_at)
 }
 
-/// Pays an order whose deposit is enough after a change of its address.
+/// Marks the order as paid if its bank transfers now cover its total, as they may after a change of
+/// address. Otherwise returns it unchanged.
 pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }

@@ -12,7 +12,7 @@ use crate::permission::{may, user};
 use crate::rule::Touch;
 use crate::view::View;
 
-/// Refuses with `HandledElsewhere` a user's command that only the other shop can carry out:
+/// Refuses with `HandledElsewhere` a user's command that only the external shop can carry out:
 /// anything that moves the money of an order whose checkout is there, and most changes once it is
 /// paid.
 pub(crate) fn refuse<V: View>(

@@ -28,8 +28,8 @@ pub(crate) fn publish<V: View>(
     draft.publish(Event::Payment { payment, what, amount, code });
 }
 
-/// Publishes an event for each refund of the order that has changed. Below level 5, publishes only
-/// the event `what`, which may stand for several refunds.
+/// Publishes an event for each refund of the order that has changed. Below feature level 5,
+/// publishes only the event `what`, which may stand for several refunds.
 pub(super) fn publish_refund<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

@@ -98,8 +98,8 @@ enum Effect {
     Refunded,
 }
 
-/// Updates a payment link from the other shop's report by the rule of level 4, and returns what
-/// must happen to the order.
+/// Updates a payment link from the external shop's report by the rule of feature level 4, and
+/// returns what must happen to the order.
 fn follow<V: View>(
     draft: &Draft<'_, V>,
     order: &Order,

@@ -57,7 +57,7 @@ pub enum RefundStatus {
 }
 
 impl RefundStatus {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Pending => "pending",
@@ -85,7 +85,7 @@ pub enum RefundReason {
 }
 
 impl RefundReason {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Canceled => "order_canceled",
@@ -121,7 +121,7 @@ pub enum DisputeStatus {
 }
 
 impl DisputeStatus {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Open => "open",
@@ -155,7 +155,7 @@ pub enum Review {
 }
 
 impl Review {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::RefundFailed => "refund_failed",
@@ -182,7 +182,7 @@ pub enum Unpayable {
 }
 
 impl Unpayable {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::AmountTooSmall => "amount_too_small",

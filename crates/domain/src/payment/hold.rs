@@ -23,7 +23,9 @@ pub fn answer_by(order: &Order) -> Option<Millis> {
     order.pay_by.max(order.extra.confirmed_at.map(|at| at.plus(ANSWER_WAIT_MS)))
 }
 
-/// Extends the hold of an order that is due, if it waits for a provider. Returns whether it did.
+/// Briefly postpones the expiry of an unpaid order that is due: while a payment attempt awaits the
+/// provider's answer, or once to schedule a final lookup of a two-phase payment. Returns whether it
+/// did.
 pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let step = draft.now().plus(STEP_MS);
     if order.payment.status == PaymentStatus::Confirming {

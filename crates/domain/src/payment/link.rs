@@ -31,7 +31,7 @@ impl LinkState {
     /// The states that have a name of their own in the API.
     pub const ALL: [Self; 4] = [Self::Open, Self::Paid, Self::Fulfilled, Self::Closed];
 
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Open | Self::OnHold => "open",
@@ -41,7 +41,7 @@ impl LinkState {
         }
     }
 
-    /// Returns whether the other shop has the money, and would ship the goods.
+    /// Returns whether the external shop has the money, and would ship the goods.
     pub const fn is_paid(self) -> bool {
         matches!(self, Self::Paid | Self::Fulfilled)
     }
@@ -142,12 +142,12 @@ impl PaymentLink {
             && matches!(self.phase, Phase::Offered | Phase::Closing | Phase::Closed(_))
     }
 
-    /// Returns the state that the other shop last reported for this link, if any.
+    /// Returns the state that the external shop last reported for this link, if any.
     pub fn state(&self) -> Option<LinkState> {
         self.seen.as_ref().map(|it| it.state)
     }
 
-    /// Returns the priority (0 is the highest) and the next request to the other shop for this
+    /// Returns the priority (0 is the highest) and the next request to the external shop for this
     /// link, or `None` if it needs none. `is_watched` enables polling.
     const fn next_call(&self, is_watched: bool) -> Option<(u8, LinkCall)> {
         Some(match (self.phase, self.news) {
@@ -245,8 +245,8 @@ impl External {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
-    /// Checks whether the other shop's total equals ours, or is at most twice ours if that shop
-    /// adds tax. This is the rule of level 4.
+    /// Checks whether the external shop's total equals ours, or is at most twice ours if that shop
+    /// adds tax. This is the rule of feature level 4.
     pub fn accepts(&self, ours: i64, theirs: Option<i64>) -> bool {
         let most = if self.adds_tax { ours.saturating_mul(2) } else { ours };
         theirs.is_some_and(|it| (ours..=most).contains(&it))
@@ -257,7 +257,7 @@ impl External {
         self.links.last().filter(|it| it.phase == Phase::Offered)
     }
 
-    /// Returns the other shop's order to show to the buyer and staff: one that was paid, or else
+    /// Returns the external shop's order to show to the buyer and staff: one that was paid, or else
     /// the latest that was reported.
     pub fn main(&self) -> Option<&ExternalOrderState> {
         let is_paid = |it: &PaymentLink| it.phase.is_flagged() || it.phase == Phase::Moved;
@@ -265,8 +265,8 @@ impl External {
         seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
     }
 
-    /// Returns whether the order waits for a bank transfer that its buyer has chosen in the other
-    /// shop. Only the newest payment link counts, and only until it is closed.
+    /// Returns whether the order waits for a bank transfer that its buyer has chosen in the
+    /// external shop. Only the newest payment link counts, and only until it is closed.
     pub fn awaits_transfer(&self) -> bool {
         !self.is_final
             && self.links.last().is_some_and(|it| {
@@ -280,15 +280,15 @@ impl External {
         self.links.iter().any(|it| it.phase.is_flagged() && it.state() != Some(LinkState::Closed))
     }
 
-    /// Schedules a new read of every link that the other shop has reported. `news` is the log entry
-    /// that requests it.
+    /// Schedules a new status request for every payment link that the external shop has reported
+    /// on. `news` is the revision of the log entry that asks for it.
     pub(crate) fn read_again(&mut self, news: Revision) {
         for link in self.links.iter_mut().filter(|it| it.seen.is_some()) {
             link.news = Some(news);
         }
     }
 
-    /// Returns the next call to the other shop, with the number of its link.
+    /// Returns the next call to the external shop, with the number of its link.
     pub fn next_call(&self) -> Option<(u32, LinkCall)> {
         let calls =
             (1..).zip(&self.links).filter_map(|(at, it)| Some((at, it.next_call(!self.is_final)?)));

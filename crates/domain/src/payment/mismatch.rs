@@ -11,16 +11,17 @@ use super::link::{Ending, LinkState, Mismatch, PaymentLink, Phase};
 use crate::order::row::{Order, Status};
 use crate::seeded::orders as seeded;
 
-/// Returns the range of totals in the other shop that match our total `ours`. That shop may round
-/// each of the order's `amounts` (its lines and its shipping fee) by one minor unit, and may add
-/// tax if `adds_tax`.
+/// Returns the range of totals in the external shop that match our total `ours`. That shop may
+/// round each of the order's `amounts` (its lines and its shipping fee) by one minor unit, and may
+/// add tax if `adds_tax`.
 pub fn allowed_totals(ours: i64, amounts: usize, adds_tax: bool) -> RangeInclusive<i64> {
     let rounding = i64::try_from(amounts).unwrap_or_default();
     let most = if adds_tax { ours.saturating_mul(2) } else { ours };
     ours.saturating_sub(rounding).max(1)..=most.saturating_add(rounding)
 }
 
-/// Checks whether the other shop's total matches the order's, allowing for rounding and added tax.
+/// Checks whether the external shop's total matches the order's, allowing for rounding and added
+/// tax.
 pub fn fits(order: &Order, theirs: Option<i64>) -> bool {
     let amounts = order.lines.len().saturating_add((order.extra.shipping.amount > 0).into());
     let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);
@@ -72,8 +73,8 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
     })
 }
 
-/// Returns a mismatch if the order was paid at a link that was made before its address changed. The other
-/// shop would ship to the old address.
+/// Returns a mismatch if the order was paid at a link that was made before its address changed. The
+/// external shop would ship to the old address.
 fn old_address(order: &Order) -> Option<Mismatch> {
     let last = order.payment.extra.comparison.as_ref()?.last_link_with_old_address;
     let mut links = (1..=last).zip(&order.payment.extra.external.as_ref()?.links);
@@ -96,20 +97,21 @@ pub(super) fn open(order: &Order) -> Option<Mismatch> {
     found.filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
 }
 
-/// Returns the staff review for the most serious unaccepted mismatch with the other shop, or `None`
-/// if there is no such mismatch.
+/// Returns the staff review for the most serious unaccepted mismatch with the external shop, or
+/// `None` if there is no such mismatch.
 pub fn review_of(order: &Order) -> Option<Review> {
     open(order).map(|it| it.review)
 }
 
-/// Returns whether staff may cancel a paid order here, because the other shop does not confirm its
-/// payment.
+/// Returns whether staff may cancel an order that was paid in the external shop: it is still `Paid`
+/// here, but its link there is closed, unpaid, or has a different total.
 pub fn allows_cancellation(order: &Order) -> bool {
     order.status == Status::Paid && all(order).any(|(_, link)| link.phase.pays())
 }
 
-/// Returns whether closing the review settles a mismatch for good. Any other review opens again for
-/// as long as the shops differ, because its units would stay unsold or could be shipped twice.
+/// Returns whether staff may accept this mismatch with the external shop for good, by closing its
+/// review. If not, the review reopens for as long as the shops differ, because the units would stay
+/// unsold or could be shipped twice.
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
@@ -121,7 +123,9 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     }
 }
 
-/// Updates the links and the review of an order that has just ended without being sold.
+/// Retires the payment link that paid for an order which has just ended unsold. An open link is
+/// scheduled to be closed, and one that still has the money is flagged, so that the external shop
+/// does not ship. Also clears any dispute about the total, and recomputes the staff review.
 pub(crate) fn after_end(order: &mut Order) {
     let Some(external) = &mut order.payment.extra.external else { return };
     for link in external.links.iter_mut().filter(|it| it.phase.pays()) {

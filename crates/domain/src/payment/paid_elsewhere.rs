@@ -14,8 +14,9 @@ use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 use crate::view::View;
 
-/// Pays the new `order` by moving to it the payment link at which `late`, the order that it
-/// reinstates, was paid too late.
+/// Marks `order` as paid with money that reached the external shop too late for `late`, the ended
+/// order that it replaces. Moves the paid link from `late` to `order`, and updates their staff
+/// reviews. Stores `order` unchanged if it awaits no payment, or `late` had no external checkout.
 pub(crate) fn take_over<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -59,8 +60,8 @@ pub(crate) fn take_over<V: View>(
     pay(draft, order)
 }
 
-/// Marks an order as paid in the other shop, and confirms it if that shop has already shipped it.
-/// Records no capture, because the other shop has the money.
+/// Marks an order as paid in the external shop, and confirms it if that shop has already shipped
+/// it. Records no capture, because the external shop has the money.
 pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {

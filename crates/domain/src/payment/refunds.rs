@@ -30,18 +30,19 @@ pub fn refunded(order: &Order) -> i64 {
     refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
 }
 
-/// The refund of a capture that its provider has not been asked for yet.
+/// Returns the refund of a capture that its provider has not been asked for yet.
 pub fn unsent(order: &Order, capture: u32) -> Option<RefundEntry> {
     listed(order).iter().find(|refund| refund.capture == capture && refund.is_unsent()).cloned()
 }
 
-/// The refund that the next call to a provider makes, if it makes one.
+/// Returns the refund that the next call to a provider makes, if it makes one.
 pub fn next_to_send(order: &Order) -> Option<RefundId> {
     let Some(Call::Refund { capture }) = order.payment.next_call() else { return None };
     unsent(order, capture).map(|refund| refund.id)
 }
 
-/// Adds the implicit refunds of level 1 to the stored list. Call this before changing the list.
+/// Gives an entry in the order's stored refund list to each refund from feature level 1, which
+/// recorded refunds only as a state of the capture. Call this before changing the list.
 pub(crate) fn adopt(order: &mut Order) {
     order.payment.extra.refunds = listed(order).into_owned();
 }
@@ -122,7 +123,8 @@ pub(crate) fn confirm<V: View>(
     refunded(order).saturating_sub(before)
 }
 
-/// Records that the provider refused to make a refund.
+/// Marks the unsent refund `id` as failed with the provider's error `code`, and publishes that. If
+/// money is left unrefunded, this opens a staff review and may notify the buyer.
 pub(crate) fn refuse<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -138,8 +140,9 @@ pub(crate) fn refuse<V: View>(
     announce(draft, order, &before);
 }
 
-/// Merges the refunds that a provider reports for a capture. Refunds of level 1 must be
-/// [adopted](adopt) first.
+/// Updates the order's refunds of a capture from the provider's report `charge`, adding any that
+/// were made directly at the provider. Publishes the changes, and may open a staff review. Refunds
+/// of feature level 1 must be [adopted](adopt) first.
 pub(crate) fn merge<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -195,10 +198,10 @@ pub(crate) fn merge<V: View>(
     announce(draft, order, &before);
 }
 
-/// Finds our entry for a refund that the provider reports. Without a shared id, it matches an entry
-/// of the same amount that has no provider id: level 1 or staff recorded that refund, or somebody
-/// made it at the provider before we did. While part of the capture is kept, an unsent entry is not
-/// matched by amount and is still sent, because two partial refunds may well have the same amount.
+/// Returns the index in `refunds` of our entry for the provider's refund `theirs`, if any. Matches
+/// by id, or else by amount among entries without a provider id (recorded by staff or at feature
+/// level 1, or made at the provider before we sent ours). If `is_kept`, the shop keeps part of the
+/// capture, and unsent entries do not match by amount, because two partial refunds may be equal.
 fn position_of(
     refunds: &[RefundEntry],
     capture: u32,
@@ -235,7 +238,9 @@ pub(super) fn trim(payment: &mut Payment, capture: u32) {
     payment.extra.refunds.retain(|refund| refund.amount > 0);
 }
 
-/// Publishes how the refunds differ from `before`, and asks for a review where staff must decide.
+/// Updates the payment's status after its refunds changed from `before`, and publishes an event for
+/// each change. Opens a staff review if a refund failed or was made directly at the provider, and
+/// may notify the buyer of a failure.
 fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[RefundEntry]) {
     update(order);
     for refund in order.payment.extra.refunds.clone() {

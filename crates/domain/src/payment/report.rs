@@ -139,7 +139,8 @@ fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Treats the buyer's authorisation as their confirmation, if the order still awaits one.
+/// Starts the payment attempt when the provider reports an authorisation before the buyer has
+/// confirmed here. Does nothing unless both the order and its payment are still pending.
 fn authorized<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending) {
         start_attempt(draft, order);

@@ -112,8 +112,8 @@ fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
     Ok(transfer.clone())
 }
 
-/// Takes the transfers that are still owed back out of an order that ended unpaid, and returns them as one
-/// transfer for the order that reinstates it.
+/// Takes the transfers that are still owed back out of an order that ended unpaid, and returns them
+/// as one transfer for the order that reinstates it. Returns `None` if there is no such money.
 pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
     let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
@@ -126,8 +126,9 @@ pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     })
 }
 
-/// Takes up to `most` out of the deposit and out of the money that is owed back, and returns how much it
-/// took. Refunds name their capture by its position, so only captures at the end of the list can go.
+/// Removes up to `most` of transferred money that pays for nothing: first from the order's deposit,
+/// then from captures that await a refund, whose refunds shrink too. Returns the amount removed.
+/// Only captures at the end of the list can go, because refunds refer to captures by position.
 fn take_unspent(order: &mut Order, most: i64) -> i64 {
     let mut taken = order.payment.deposit().min(most);
     if taken > 0 {
@@ -156,6 +157,7 @@ fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
 }
 
 /// Lowers the last capture and its pending refunds by `part`, and removes whatever reaches 0.
+/// `position` is that capture's index. If it is 0, the order then counts as never paid.
 fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     let payment = &mut order.payment;
     if let Some(capture) = payment.captures.last_mut() {
@@ -176,9 +178,11 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     refunds::update(order);
 }
 
-/// Takes money out of the capture that paid for the order. Returns whether the order stays paid, which it
-/// does if staff had waived that much, or if they only correct an amount, which waives the difference.
-/// Otherwise the rest of the capture goes back into the deposit.
+/// Subtracts `amount` of a reversed transfer from the capture that paid for the order, and returns
+/// whether the order stays paid. It does if staff had waived that much, or if `is_correction` and
+/// some money remains, which waives the difference. Otherwise the payment is canceled, and its rest
+/// becomes a deposit again. Refuses if the order has refunds or further captures, has progressed
+/// too far, or the actor's refund limit is exceeded.
 fn take_from_payment<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

@@ -48,7 +48,7 @@ impl Provider {
     /// Every provider.
     pub const ALL: [Self; 4] = [Self::Sandbox, Self::Toss, Self::Stripe, Self::External];
 
-    /// Returns the number that stands for this variant in keys.
+    /// Returns the number that stands for this variant in storage keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Sandbox => 0,
@@ -58,7 +58,7 @@ impl Provider {
         }
     }
 
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Sandbox => "sandbox",
@@ -74,7 +74,8 @@ impl Provider {
         self != Self::Stripe || provider_ref.starts_with("pi_")
     }
 
-    /// Whether it takes payments of this amount in this currency.
+    /// Returns whether the provider supports this currency, and can charge `amount` in it without
+    /// rounding.
     pub fn takes(self, amount: i64, currency: Currency) -> bool {
         let has_currency = match self {
             Self::Sandbox | Self::External => true,
@@ -259,7 +260,7 @@ impl CallKind {
     pub const ALL: [Self; 6] =
         [Self::Confirm, Self::Create, Self::Lookup, Self::Refund, Self::Void, Self::Check];
 
-    /// Its position in [`CallKind::ALL`], and its number in keys.
+    /// Returns this kind's position in [`CallKind::ALL`], which also stands for it in storage keys.
     pub const fn number(self) -> u8 {
         match self {
             Self::Confirm => 0,
@@ -273,7 +274,7 @@ impl CallKind {
 }
 
 impl Call {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Create | Self::Link { call: LinkCall::Open, .. } => "create",
@@ -333,13 +334,14 @@ impl Payment {
         self.provider_to_poll().map(|provider| Call::Poll { provider })
     }
 
-    /// Returns the number of the payment link that was paid in time in the other shop, but for
+    /// Returns the number of the payment link that was paid in time in the external shop, but for
     /// another total.
     pub fn disputed_link(&self) -> Option<u32> {
         self.extra.comparison.as_ref()?.disputed_link
     }
 
-    /// Returns whether the order ends, or has ended, because its link was closed in the other shop.
+    /// Returns whether the order ends, or has ended, because its link was closed in the external
+    /// shop.
     pub fn was_closed_there(&self) -> bool {
         self.extra.comparison.as_ref().is_some_and(|it| it.was_closed_there)
             || self.extra.external.as_ref().and_then(|it| it.ending)
@@ -359,7 +361,7 @@ impl Payment {
         }
     }
 
-    /// The capture at a position.
+    /// Returns the capture at a position.
     pub fn capture(&self, position: u32) -> Option<&Capture> {
         self.captures.get(usize::try_from(position).ok()?)
     }
@@ -426,7 +428,8 @@ impl Payment {
         self.due_back(capture).saturating_sub(gone).max(0)
     }
 
-    /// Returns the total that must be refunded of a capture; 0 once it is fully refunded.
+    /// Returns how much of the capture at `position` must be refunded in all, including partial
+    /// refunds already made. Returns 0 once the whole capture is refunded.
     fn due_back(&self, position: u32) -> i64 {
         self.capture(position).map_or(0, |capture| match capture.refund {
             RefundState::Pending => capture.amount,
@@ -435,7 +438,7 @@ impl Payment {
         })
     }
 
-    /// The sum of the refunds of a capture that have not failed.
+    /// Returns the sum of the refunds of a capture that have not failed.
     pub fn refunded_or_pending(&self, capture: u32) -> i64 {
         self.sum_of_refunds(capture, |status| status != RefundStatus::Failed)
     }
@@ -444,7 +447,8 @@ impl Payment {
         self.sum_of_refunds(capture, |status| status == RefundStatus::Succeeded)
     }
 
-    /// What is left of a capture for further refunds.
+    /// Returns how much of a capture can still be refunded: its amount, less chargebacks and
+    /// refunds that have not failed.
     pub(crate) fn uncovered(&self, capture: u32) -> i64 {
         let gone = self.refunded_or_pending(capture).saturating_add(self.charged_back(capture));
         self.amount_of(capture).saturating_sub(gone).max(0)
@@ -466,21 +470,24 @@ impl Payment {
         lost.map_or(0, |(_, dispute)| dispute.amount)
     }
 
-    /// Schedules a check for updates at a provider. Only from level 2 on.
+    /// Schedules a status lookup of this payment at `provider`, replacing any that is pending
+    /// there. `news` is the revision of the log entry that asks for it. Call this only from feature
+    /// level 2 on.
     pub(crate) fn check(&mut self, provider: Provider, news: Revision) {
         self.extra.checks.retain(|(it, _)| *it != provider);
         self.extra.checks.push((provider, news));
     }
 
-    /// Returns whether a capture's refund has no entry in the list, because it was started at level
-    /// 1 and has not been touched since.
+    /// Returns whether a capture's refund has no entry in the list, because it was started at
+    /// feature level 1 and has not been touched since.
     pub(crate) fn is_unlisted(&self, position: u32) -> bool {
         self.capture(position).is_some_and(|capture| capture.refund != RefundState::None)
             && self.extra.refunds.iter().all(|refund| refund.capture != position)
             && self.extra.dispute.as_ref().is_none_or(|(capture, _)| *capture != position)
     }
 
-    /// The first capture with a refund that its provider has not been asked for.
+    /// Returns the position of the first capture with a refund that has yet to be sent to its
+    /// provider.
     fn capture_to_refund(&self) -> Option<u32> {
         let is_wanted = |(position, capture): &(u32, &Capture)| {
             let mut refunds = self.extra.refunds.iter().filter(|it| it.capture == *position);
@@ -491,7 +498,8 @@ impl Payment {
         (0u32..).zip(&self.captures).find(is_wanted).map(|(position, _)| position)
     }
 
-    /// A provider at which an attempt, a refund or a dispute is open.
+    /// Returns a provider that must be polled because a payment attempt, a refund or a dispute is
+    /// still open there, if any.
     fn provider_to_poll(&self) -> Option<Provider> {
         let PaymentExtra { refunds, dispute, open_at, .. } = &self.extra;
         let refunds = refunds.iter().filter(|refund| refund.status == RefundStatus::Pending);

@@ -103,8 +103,9 @@ impl Rule for PaymentLook {
     }
 }
 
-/// Schedules a new read for the links of the orders that reinstated an order. The other shop knows a link
-/// only by the original order, so its notification may concern one of these.
+/// Schedules a new status request for the payment links of the order `next`, and of each order that
+/// reinstated it in turn. The external shop knows a link only by the original order, so its
+/// notification may concern any of these.
 fn read_reinstated_again<V: View>(draft: &mut Draft<'_, V>, mut next: Option<OrderId>) {
     while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
         let mut order = Arc::unwrap_or_clone(order);
@@ -195,7 +196,8 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
     Ok(order::done(put_if_changed(draft, order)))
 }
 
-/// Writes the order only if it changed, so that a duplicate report writes nothing.
+/// Writes the order only if it changed, so that a duplicate report writes nothing. Returns the
+/// stored order. A change only to its pending lookups may keep the order's version.
 pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
@@ -211,7 +213,7 @@ pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) ->
 }
 
 /// Returns a copy of the order without its requests to look the payment up at a provider or in the
-/// other shop.
+/// external shop.
 fn without_lookups(order: &Order) -> Order {
     let mut order = order.clone();
     order.payment.extra.checks.clear();
@@ -246,8 +248,10 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
     }
 }
 
-/// Records a capture. Only the first capture of an unpaid order, for the exact total, pays for it;
-/// all other money is refunded.
+/// Records money received for an order, unless `provider_ref` is already known. Only the first
+/// capture of an unpaid order, for the exact amount due, pays for it. All other money is refunded,
+/// and an order that was still unpaid then fails. `provider` is `None` for money paid outside a
+/// provider.
 pub(super) fn capture<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -279,8 +283,9 @@ pub(super) fn capture<V: View>(
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }
 
-/// Records a decline. The buyer may try again a few times while the order holds its units. Once the
-/// payment has a result, or another attempt has begun, this changes nothing.
+/// Records that the provider declined payment attempt number `attempt`. The buyer may try again,
+/// unless the decline `is_final` or no attempts are left: then the payment and the unpaid order
+/// fail. The decline is ignored once the payment has a result, or another attempt has begun.
 fn decline<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -314,7 +319,8 @@ fn decline<V: View>(
     order::done(if live { order::fail(draft, order) } else { draft.put(order) })
 }
 
-/// Records completed refunds. The payment counts as refunded once nothing more is owed.
+/// Marks the money owed on each capture that `went_back` selects as refunded, and publishes that.
+/// The payment counts as refunded once nothing more is owed.
 fn record_refunded<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -349,7 +355,9 @@ fn record_refunded<V: View>(
     publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
 }
 
-/// Lets staff resolve a payment whose result is unknown. It cannot undo a known result.
+/// Records what staff found out about a payment: money was captured, the attempt in progress took
+/// none, or all owed money was refunded. This may pay or fail the order, but cannot undo a known
+/// result.
 fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Result<Done, Refusal> {
     require_reason(&command.reason)?;
     let mut order = order::load(draft, command.order)?;

@@ -86,8 +86,9 @@ pub(crate) fn refund<V: View>(
     publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
 }
 
-/// Refunds part of an order's payment, and keeps the rest. A refund without units counts towards
-/// what failed refunds still owe, because staff are trying again.
+/// Requests the partial refund `new` of an order's payment, and publishes it. If `is_for_units`, it
+/// comes on top of what failed refunds still owe. Otherwise it counts towards that debt, because
+/// staff are trying again.
 pub(crate) fn grant<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,

@@ -37,7 +37,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Sends a reminder that is due.
+/// Clears the timer of an order's bank transfer reminder, and queues the reminder mail if the order
+/// is still unpaid.
 pub(crate) fn remind<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     // If the order has ended in this decision, `follow` drops the row.
     draft.put(Reminder { order: id, due_at: None });

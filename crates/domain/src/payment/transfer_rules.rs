@@ -155,8 +155,8 @@ impl TransferRecord {
         Ok(done(deposit::waive(draft, order, paid_at)))
     }
 
-    /// Records a transfer by the rule of level 4: the whole amount becomes one capture, which
-    /// either pays the order or is owed back.
+    /// Records a transfer by the rule of feature level 4: the whole amount becomes one capture,
+    /// which either pays the order or is owed back.
     fn write_capture<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -186,8 +186,8 @@ impl TransferRecord {
         Ok(done)
     }
 
-    /// Returns a unique name for the capture at level 4: the bank reference, or else a generated
-    /// name. Refuses a reference that the order already has.
+    /// Returns a unique name for the capture at feature level 4: the bank reference, or else a
+    /// generated name. Refuses a reference that the order already has.
     fn name(&self, order: &Order) -> Result<String, Refusal> {
         let is_new = |name: &str| order.payment.position_of(name).is_none();
         match &self.reference {

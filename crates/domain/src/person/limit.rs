@@ -24,8 +24,9 @@ pub(crate) struct Buyer {
     pub(crate) claim: Option<Digest>,
 }
 
-/// Returns the usage of each of the buyer's identities that the sale limits by. Empty for most
-/// sales.
+/// Returns how many units of the sale count against each of the buyer's identities (mailbox or
+/// token claim), for the purchase limit across accounts. Empty if the sale is closed or, like most,
+/// limits by account only.
 pub(crate) fn usages<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -57,7 +58,9 @@ pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
     }
 }
 
-/// Counts the units of an order's line for the identities of its customer.
+/// Adds `quantity` to the sale's purchase count of each of the customer's identities (mailbox or
+/// token claim), for the limit across accounts. Records those identities for `order`, so that this
+/// can be undone.
 pub(crate) fn charge<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -91,7 +94,9 @@ pub(crate) fn give_back<V: View>(
     }
 }
 
-/// Drops a batch of a closed sale's per-person rows. Returns whether none is left.
+/// Deletes a batch of a closed sale's per-person records, such as purchase counts and draw
+/// entrants, and returns whether none is left. Deletes nothing unless `has_room`, which says that
+/// the log entry can take more changes.
 pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, has_room: bool) -> bool {
     let is_gone = [
         drop_rows::<V, PersonUsage, _>(draft, (sale, [0; 16]), has_room),

@@ -59,7 +59,7 @@ pub(super) fn variant_rows<V: View>(
 }
 
 impl Variant {
-    /// The variants of a product with their general stock; none unless it is a parent.
+    /// Returns the variants of a product with their general stock; none unless it is a parent.
     pub fn all_of(view: &impl View, parent: &Product) -> Vec<Self> {
         let variant = |id: &ProductId| {
             let (product, pool) = (view.get::<Product>(*id)?, view.get(PoolId::Product(*id))?);

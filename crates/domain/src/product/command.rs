@@ -86,7 +86,7 @@ optional_fields! {
 }
 
 impl ProductUpdate {
-    /// An update of this product that changes nothing.
+    /// Builds an update command for the product's current version that changes no field.
     pub fn none(product: &Product) -> Self {
         Self {
             id: product.id,

@@ -93,8 +93,8 @@ pub(super) fn images<V: View>(
     Ok(())
 }
 
-/// Refuses with `sku_taken` if a product other than `owner` has this SKU. Neither the sweep nor the
-/// catch-up changes SKUs.
+/// Refuses with `sku_taken` if a product other than `owner` has this SKU. Reads the state from
+/// before this decision, which is current because timers never change SKUs.
 pub(super) fn sku<V: View>(
     draft: &Draft<'_, V>,
     sku: Option<&String>,

@@ -89,23 +89,24 @@ pub struct ProductImage {
 }
 
 impl Product {
-    /// Whether it has variants. A parent has no units of its own.
+    /// Returns whether the product has variants. Such a parent has no stock of its own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
     }
 
-    /// Whether buyers can order it from this pool.
+    /// Returns whether the product is offered from `pool`: it is neither discontinued nor a draft
+    /// and, if it is sale-only, the pool is a sale's. Stock is not checked.
     pub const fn is_offered_in(&self, pool: PoolId) -> bool {
         self.is_offered() && (matches!(pool, PoolId::Sale(_)) || !self.extra.is_sale_only)
     }
 
-    /// Whether buyers can order it at all.
+    /// Returns whether the product is neither discontinued nor a draft.
     pub const fn is_offered(&self) -> bool {
         !self.discontinued && !self.extra.is_draft
     }
 }
 
-/// The key of a stock keeping unit in [`ProductsBySku`].
+/// Hashes a stock keeping unit (SKU) into its key in the index [`ProductsBySku`].
 pub fn sku_key(sku: &str) -> u128 {
     let hash: [u8; 32] = Sha256::digest(sku).into();
     u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default())
@@ -126,7 +127,7 @@ indexes! {
 /// A part of a word of a name: lower case, cut to 22 bytes, padded with zeros.
 pub type NamePart = [u8; 22];
 
-/// The first bytes of a text as a [`NamePart`].
+/// Truncates or zero-pads a text's bytes to a fixed-size [`NamePart`], for use in an index key.
 pub fn name_part(text: &str) -> NamePart {
     let mut part = NamePart::default();
     for (to, from) in part.iter_mut().zip(text.bytes()) {

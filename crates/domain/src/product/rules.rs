@@ -108,7 +108,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
 }
 
 /// Validates and applies an edit of a product. Existing orders keep the values they were placed
-/// with.
+/// with. Changes carry over to its variants, and to unopened sales that follow its price.
 fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<Done, Refusal> {
     let (errors, changes) = (command.check(), &command.extra);
     errors.refuse_except(&["/images/", "/sku"])?;

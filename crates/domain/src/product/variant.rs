@@ -36,7 +36,7 @@ impl Variant {
         }
     }
 
-    /// The units of it that can be ordered.
+    /// Returns the variant's available units, or 0 if it is discontinued.
     pub const fn available(&self) -> u64 {
         if self.discontinued { 0 } else { self.pool.balances.available }
     }

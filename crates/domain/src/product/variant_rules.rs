@@ -113,7 +113,8 @@ pub(super) fn require_own_fields<V: View>(
     options.as_ref().map_or(Ok(()), |options| require_distinct(draft, &parent, product.id, options))
 }
 
-/// Copies the inherited fields of a changed parent product to its variants.
+/// Copies the inherited fields of a changed parent product to its variants. Publishes the event
+/// `what` for each variant that changes.
 pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: ProductEvent) {
     for before in variant_rows(draft, parent) {
         let variant = inheriting(&before, parent);
@@ -124,7 +125,8 @@ pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: 
     }
 }
 
-/// A variant with its own fields, and all others from the parent.
+/// Returns a copy of the variant `own` with its inherited fields taken from `parent`. It keeps its
+/// id, SKU and options, and any price or images of its own.
 pub fn inheriting(own: &Product, parent: &Product) -> Product {
     let pictured = if own.extra.has_own_images { own } else { parent };
     Product {

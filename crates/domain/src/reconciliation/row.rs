@@ -31,7 +31,7 @@ pub enum Difference {
 }
 
 impl Difference {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::CaptureMissingHere => "capture_missing_here",
@@ -87,12 +87,12 @@ pub struct Reconciliation {
 }
 
 impl Reconciliation {
-    /// The day that an instant falls on.
+    /// Returns the UTC day that contains `at`, as days since 1970.
     pub fn day_of(at: Millis) -> u32 {
         u32::try_from(at.get().div_euclid(DAY_MS)).unwrap_or_default()
     }
 
-    /// When a day begins. It ends when the next one begins.
+    /// Returns the UTC midnight at which `day`, counted in days since 1970, begins.
     pub fn start_of(day: u32) -> Millis {
         Millis::new(i64::from(day).saturating_mul(DAY_MS))
     }

@@ -48,7 +48,8 @@ impl ReminderList {
         sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
     }
 
-    /// Returns what the next step would do; `None` if there is nothing to do now.
+    /// Returns the next background task for this sale's reminders: extending their buyers'
+    /// sessions, mailing them, or deleting them. Returns `None` if there is nothing to do now.
     pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
         if sale.is_over(now) || self.mail_until <= now {
@@ -84,7 +85,8 @@ impl Rule for ReminderStep {
     }
 }
 
-/// Restarts the reminder list of each sale whose opening this decision has changed.
+/// Reschedules the reminder mails of each sale whose opening time this decision has changed, so
+/// that all are pending again. After a postponement, also starts to extend the buyers' sessions.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     let moved = draft.written::<Sale>().filter(|(before, sale)| {
         sale.extra.parent.is_none() && before.is_some_and(|it| it.opens_at != sale.opens_at)
@@ -148,7 +150,8 @@ fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
     Booking::of(view, reminder, None).is_some_and(|it| it.status == MailStatus::Scheduled)
 }
 
-/// Queues the next mails, as far as the outbox and the daily limit have room.
+/// Queues the next batch of a sale's reminder mails, as far as the outbox and the daily limit
+/// `per_day` have room, and advances the cursor of `list`.
 fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_day: Option<u32>) {
     let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
     for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {
@@ -174,7 +177,8 @@ fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_d
     count_queued(draft, queued);
 }
 
-/// Deletes the next reminders, and counts those whose mail should have been sent and was not.
+/// Deletes the next batch of a sale's reminders, and marks `list` as finished after the last batch.
+/// Adds those whose mail was due but never sent to `list.missed`.
 fn delete<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList) {
     // Nobody is owed a mail about a sale that was closed or called off before it opened.
     let has_opened = draft.get::<Sale>(list.sale).is_some_and(|sale| sale.opened);

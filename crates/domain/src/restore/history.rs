@@ -17,7 +17,8 @@ pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
     entry_after(view, revision).map(|entry| entry.stamp)
 }
 
-/// Returns the log time that the shop went back to, if a restore has lost this revision.
+/// Checks whether a restore from backup has discarded `revision`. Returns the log time that the
+/// shop went back to if so, and otherwise `None`.
 ///
 /// A revision is known to have survived if it, or a later one before the restore, has left a trace
 /// in the journal or the audit log. The last few before a backup may have left none. They count as

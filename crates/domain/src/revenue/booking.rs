@@ -16,7 +16,8 @@ pub struct Booking {
 }
 
 impl Booking {
-    /// Breaks a transaction down by the rates of its order. Without the order, no rate is known.
+    /// Splits a transaction's amount and tax across the tax rates of its order. If `order` is
+    /// `None`, the booking has no breakdown by rate.
     pub fn of(transaction: Transaction, order: Option<&Order>) -> Self {
         let weights = order.map(|order| match transaction.refund {
             Some(refund) => order.refund_by_rate(refund),
@@ -105,8 +106,9 @@ impl Booking {
     }
 }
 
-/// Returns the transactions for what has changed in an order's balance, still without their tax. A
-/// reversal has the date of its transfer, so that each day agrees with the bank statement.
+/// Returns a transaction, still without tax, for each bank transfer that was received, reversed or
+/// carried over between `before` (`None` for a new order) and `order`. A reversal has the date of
+/// its transfer, so that each day agrees with the bank statement.
 fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Transaction> {
     let Some(balance) = &order.payment.extra.balance else { return Vec::new() };
     let none = Balance::default();

@@ -109,8 +109,9 @@ impl Transaction {
         all
     }
 
-    /// Reverses the refunds that have shrunk or gone because their money was taken out of the balance. Each
-    /// reversal has the date of its refund, so that the two cancel out in every period.
+    /// Returns a reversal transaction for each refund that shrank or vanished between `before` and
+    /// `order`, because its bank transfer was reversed or moved to another order. Each has the date
+    /// of its refund, so that the two cancel out in every period.
     fn refund_reversals(before: &Order, order: &Order) -> Vec<Self> {
         let refunds = before
             .payment

@@ -38,7 +38,8 @@ pub struct AdmissionChanges {
 }
 
 impl Admission {
-    /// Returns whether a draw or a pace may keep the waitlist waiting while units are available.
+    /// Returns whether the sale has a draw or a limit on admissions per second. Either can keep
+    /// buyers on the waitlist while units are available.
     pub const fn is_managed(&self) -> bool {
         self.draw.is_some() || self.per_second.is_some()
     }

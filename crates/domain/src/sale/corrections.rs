@@ -47,7 +47,8 @@ pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Sorts the variants in a product's sales to match the product's order.
+/// Reorders the variants of each of the product's sales that is not closed, to match the sequence
+/// of the product's own variants. Stores and publishes each sale.
 pub(crate) fn follow_order<V: View>(draft: &mut Draft<'_, V>, product: &Product) {
     let first = (product.id, false, REVISIONS.0, SaleId::new(0));
     let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));

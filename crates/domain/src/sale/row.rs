@@ -95,7 +95,8 @@ optional_fields! {
 }
 
 impl Sale {
-    /// Whether it is a sale over variants. Such a sale has no units of its own.
+    /// Returns whether this sale groups the sales of several variants. Such a parent has no stock
+    /// of its own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
     }
@@ -111,7 +112,7 @@ impl Sale {
         self.extra.variants.iter().copied().chain((!self.is_parent()).then_some(self.id))
     }
 
-    /// Whether the window is over at `now`, by staff or by time.
+    /// Returns whether the sale was closed, or has reached its closing time at `now`.
     pub fn is_over(&self, now: Millis) -> bool {
         self.closed || self.closes_at.is_some_and(|end| end <= now)
     }
@@ -121,7 +122,8 @@ impl Sale {
         self.extra.follows_product && !self.closed && now < self.opens_at
     }
 
-    /// Returns when the sale's own next timer is due: its opening, then its closing.
+    /// Returns when the sale's own next timer is due: its opening, then its closing. Returns `None`
+    /// if the sale is closed, or is open without a closing time.
     pub(crate) fn next_timer(&self) -> Option<Millis> {
         if self.closed {
             None

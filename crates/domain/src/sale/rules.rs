@@ -269,7 +269,8 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
     Ok(done(draft, &sale))
 }
 
-/// Opens the pool of a new sale with units of its product.
+/// Creates the stock pool of a new sale, and moves `units` into it from its product's general
+/// stock.
 pub(super) fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     open_pool(draft, allotted);
@@ -380,7 +381,8 @@ fn close<V: View>(draft: &mut Draft<'_, V>, command: &SaleClose) -> Result<Done,
     Ok(done(draft, &sale))
 }
 
-/// Closes a sale and its variants.
+/// Closes a sale and the sales of its variants, and returns the closed sale. Their leftover units
+/// go back to general stock, and their waitlist entries are ended.
 pub(super) fn end_whole<V: View>(draft: &mut Draft<'_, V>, sale: Sale) -> Sale {
     for own in variant::rows(draft, &sale) {
         end(draft, variant::inheriting(&own, &sale, None));
@@ -409,8 +411,9 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
     }
 }
 
-/// Sets a sale's timer. With a draw or a pace, serving the waitlist can take minutes, so the
-/// version is left unchanged and staff can still edit the sale.
+/// Stores the sale with its timer set to `due_at`, or cleared if `None`. A sale with a draw or an
+/// admission rate keeps its version, because serving its waitlist can take minutes, and staff must
+/// still be able to edit it.
 pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: Option<Millis>) {
     let sale = Sale { due_at, ..sale };
     if sale.extra.admission.is_managed() {
@@ -437,7 +440,8 @@ fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     sale
 }
 
-/// Writes a sale that staff changed, and its variants; `price` is a new one for all of them.
+/// Stores a sale that staff changed, copies its inherited fields to its variants' sales, and
+/// publishes the event `what` for each. `price`, if given, replaces every variant's price.
 fn store_whole<V: View>(
     draft: &mut Draft<'_, V>,
     sale: Sale,
@@ -451,8 +455,9 @@ fn store_whole<V: View>(
     done(draft, &sale)
 }
 
-/// Writes a sale that staff created or changed. An opening that is already past is published in the
-/// same log entry, so that no timer changes the version right after the edit.
+/// Stores a sale that staff created or changed, updates its timer and its draw, and publishes the
+/// event `what`. If its opening time has passed, it is opened at once, so that no timer changes the
+/// version right after the edit.
 pub(super) fn store_and_publish<V: View>(
     draft: &mut Draft<'_, V>,
     mut sale: Sale,
@@ -513,7 +518,8 @@ fn is_window(opens_at: Millis, closes_at: Option<Millis>) -> bool {
     closes_at.is_none_or(|end| opens_at < end && end.is_valid())
 }
 
-/// Refuses a window that is over, or an opening so far away that it is most likely a typo.
+/// Refuses a new sale whose closing time has passed, or whose opening is so far in the past or
+/// future that it is most likely a typo.
 fn require_likely(command: &SaleCreate, now: Millis) -> Result<(), Refusal> {
     let is_over = command.closes_at.is_some_and(|end| end <= now);
     field::require(!is_over, "/closes_at", NEEDS_ALLOW_PAST)?;
@@ -543,7 +549,8 @@ fn check_holds(errors: Errors, limit: Option<u32>, pay_within_ms: Option<i64>) -
     errors.span("/pay_within_seconds", pay_within_ms, PAY_WITHIN_MS)
 }
 
-/// Returns whether the sale needs level 2: for a price of 0, or a hold of more than a day.
+/// Returns whether a sale needs feature level 2, because its price is 0 or it allows more than a
+/// day for payment.
 fn needs_level_2(price: Option<Money>, pay_within_ms: Option<i64>) -> bool {
     price.is_some_and(|price| price.amount == 0) || pay_within_ms > Some(LEVEL_1_HOLD_MS)
 }

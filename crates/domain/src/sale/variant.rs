@@ -21,7 +21,8 @@ use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{Bucket, Pool, PoolId};
 use crate::view::View;
 
-/// The variants of a sale with their units in it; none unless it is a parent.
+/// Returns the variants of the sale `parent`, each with its price and stock in that sale. Empty if
+/// the sale has no variants.
 pub fn all_of(view: &impl View, parent: &Sale) -> Vec<Variant> {
     let variant = |id: &SaleId| {
         let (sale, pool) = (view.get::<Sale>(*id)?, view.get::<Pool>(PoolId::Sale(*id))?);
@@ -55,13 +56,13 @@ pub(super) fn current<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<V
     variants.collect()
 }
 
-/// The units of a sale that can be ordered, over all its variants.
+/// Returns the units of a sale that can be ordered, over all its variants.
 pub(crate) fn available<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> u64 {
     let own = pool_of(draft, PoolId::Sale(sale.id)).balances.available;
     current(draft, sale).iter().map(Variant::available).fold(own, u64::saturating_add)
 }
 
-/// The sales of a parent's variants.
+/// Returns the sales of a parent's variants.
 pub(super) fn rows<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Arc<Sale>> {
     parent.extra.variants.iter().filter_map(|id| draft.get::<Sale>(*id)).collect()
 }
@@ -94,13 +95,15 @@ pub(super) fn named<V: View>(
     Ok(variants)
 }
 
-/// The sale of one variant in a new parent sale.
+/// Builds the child sale of `parent` for the variant `product`. `price` defaults to the variant's
+/// own price.
 pub(super) fn new(id: SaleId, parent: &Sale, product: &Product, price: Option<Money>) -> Sale {
     let extra = SaleExtra { parent: Some(parent.id), variants: Vec::new(), ..parent.extra.clone() };
     Sale { id, product: product.id, price: price.unwrap_or(product.price), extra, ..parent.clone() }
 }
 
-/// A variant's sale with its own fields, and all others from the parent.
+/// Returns a copy of the variant's sale `own` with its inherited fields taken from `parent`. It
+/// keeps its own price, unless `price` gives a new one.
 pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sale {
     Sale {
         id: own.id,

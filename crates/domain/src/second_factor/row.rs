@@ -62,7 +62,7 @@ impl SecondFactor {
         begun.now.plus(SETUP_MS)
     }
 
-    /// Whether a code is right and unused.
+    /// Returns whether a code is right and unused.
     pub fn accepts(&self, code: CheckedCode) -> bool {
         match code {
             CheckedCode::App { secret, step } => {

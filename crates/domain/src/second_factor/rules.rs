@@ -151,7 +151,9 @@ impl Rule for SecondFactorRestore {
     }
 }
 
-/// Uses up the code of a login, if the user has a second factor. Returns the updated user.
+/// Checks and uses up the second-factor `code` of a login, and returns the updated user. Refuses a
+/// missing or wrong code, and counts a wrong one towards throttling. A user without a second factor
+/// is returned unchanged.
 pub(crate) fn log_in<V: View>(
     draft: &mut Draft<'_, V>,
     user: &Arc<User>,
@@ -191,7 +193,7 @@ fn spend<V: View>(
     Ok(next)
 }
 
-/// The actor's own row, which must have an account.
+/// Loads the user `id`. Refuses unless that user is the actor and has an account.
 fn own<V: View>(draft: &mut Draft<'_, V>, actor: Actor, id: UserId) -> Result<Arc<User>, Refusal> {
     if actor.user() != Some(id) {
         return Err(Refusal::NotFound(Kind::User));

@@ -4,7 +4,8 @@ use firstcome_fault::{Bug, armed};
 
 use crate::user::row::User;
 
-/// [`Bug::EmailCheckedOutsideLog`]: whether to rely on the node's check of the e-mail address.
+/// Returns whether the deliberate bug [`Bug::EmailCheckedOutsideLog`] is armed, which makes sign-up
+/// rely on the node's earlier check of the e-mail address.
 pub(crate) fn trusts_the_node() -> bool {
     armed(Bug::EmailCheckedOutsideLog)
 }
@@ -33,7 +34,8 @@ pub(crate) fn at_reset(close_sessions: impl FnOnce()) {
     }
 }
 
-/// [`Bug::SignInCodeReused`]: whether a code is still good after its login.
+/// Returns whether the deliberate bug [`Bug::SignInCodeReused`] is armed, which leaves a sign-in
+/// code valid after its use.
 pub(crate) fn keeps_code() -> bool {
     armed(Bug::SignInCodeReused)
 }

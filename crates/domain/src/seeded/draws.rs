@@ -13,8 +13,9 @@ use crate::kernel::id::{SaleId, WaitlistEntryId};
 use crate::view::View;
 use crate::waitlist::row::WaitlistEntry;
 
-/// [`Bug::DrawDropsEntry`]: the list that is about to be frozen. The bug drops its last entry,
-/// which then waits behind the draw.
+/// Returns `draw`, whose list of entries is about to be frozen, unchanged. If the deliberate bug
+/// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which then waits behind the
+/// draw.
 pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Draw {
     let Some(last) = draw.entries.checked_sub(1).filter(|_| armed(Bug::DrawDropsEntry)) else {
         return draw;
@@ -55,7 +56,8 @@ pub(crate) fn late_lot<V: View>(
     Some(Lot { index, salt: [0; 32], passed_at: None })
 }
 
-/// [`Bug::DrawThrownAgain`]: repeats the draw when somebody joins the waitlist.
+/// Does nothing unless the deliberate bug [`Bug::DrawThrownAgain`] is armed. Then it gives the
+/// sale's draw new randomness and restarts it. Called when somebody joins the waitlist.
 pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
     if armed(Bug::DrawThrownAgain)
         && let Some(draw) = draft.get::<Draw>(sale)
@@ -71,7 +73,8 @@ pub(crate) fn removed_winner() -> PlaceStatus {
     if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
 }
 
-/// [`Bug::WithdrawnUnitsOverlooked`]: whether acts of this kind go unrecorded.
+/// Returns whether a staff intervention of this kind is left out of a draw's report. That holds
+/// only for withdrawn units, while the deliberate bug [`Bug::WithdrawnUnitsOverlooked`] is armed.
 pub(crate) fn overlooks(kind: ActKind) -> bool {
     kind == ActKind::UnitsWithdrawn && armed(Bug::WithdrawnUnitsOverlooked)
 }

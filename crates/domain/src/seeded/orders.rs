@@ -11,24 +11,28 @@ use crate::stock::movements::{Cause, pool_of, shift};
 use crate::stock::row::{Reason, Usage};
 use crate::view::View;
 
-/// [`Bug::ExpiryLosesUnit`]: units of an order that expires stay held.
+/// Returns whether the order expired unpaid and the deliberate bug [`Bug::ExpiryLosesUnit`] is
+/// armed, which leaves its units held.
 pub(crate) fn loses_units(order: &Order) -> bool {
     order.reason == Some(EndReason::Unpaid) && armed(Bug::ExpiryLosesUnit)
 }
 
-/// [`Bug::CancelAndExpireBothRelease`]: a canceled order may have a timer, and expires by it.
+/// Returns whether the deliberate bug [`Bug::CancelAndExpireBothRelease`] is armed, which lets a
+/// canceled order expire as well.
 pub(crate) fn expires_when_canceled() -> bool {
     armed(Bug::CancelAndExpireBothRelease)
 }
 
-/// [`Bug::CancelAndExpireBothRelease`]: a canceled order keeps its timer.
+/// Sets a canceled order's timer to its payment deadline if the deliberate bug
+/// [`Bug::CancelAndExpireBothRelease`] is armed. Otherwise does nothing.
 pub(crate) fn keep_timer(order: &mut Order) {
     if order.status == Status::Canceled && armed(Bug::CancelAndExpireBothRelease) {
         order.due_at = order.pay_by;
     }
 }
 
-/// [`Bug::LateCaptureRevivesOrder`]: whether an order that has ended in this status may be revived.
+/// Returns whether `status` is `Expired` and the deliberate bug [`Bug::LateCaptureRevivesOrder`] is
+/// armed, which lets such an order still be paid.
 pub(crate) fn may_go_on(status: Status) -> bool {
     status == Status::Expired && armed(Bug::LateCaptureRevivesOrder)
 }
@@ -53,7 +57,8 @@ pub(crate) fn revive<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     true
 }
 
-/// [`Bug::RefundForgotten`]: money for an order that has ended is not refunded.
+/// Returns whether the deliberate bug [`Bug::RefundForgotten`] is armed, which skips the refund of
+/// money that arrives for an ended order.
 pub(crate) fn forgets_refund() -> bool {
     armed(Bug::RefundForgotten)
 }
@@ -64,23 +69,26 @@ pub(crate) fn partial_amount(asked: i64, left: i64) -> i64 {
     if asked < left && armed(Bug::PartialRefundSendsRest) { left } else { asked }
 }
 
-/// [`Bug::RefundedUnitsStaySold`]: refunded units stay sold, unless they are the last of their
-/// line.
+/// Returns whether `quantity` refunded units wrongly stay sold: the deliberate bug
+/// [`Bug::RefundedUnitsStaySold`] is armed, and they are not the last of their line.
 pub(crate) fn leaves_sold(line: &Line, quantity: u64) -> bool {
     quantity < u64::from(line.units_left()) && armed(Bug::RefundedUnitsStaySold)
 }
 
-/// [`Bug::SettleTwice`]: whether a capture that is known counts again.
+/// Returns whether the deliberate bug [`Bug::SettleTwice`] is armed, which records an already known
+/// capture again.
 pub(crate) fn settles_twice() -> bool {
     armed(Bug::SettleTwice)
 }
 
 /// If [`Bug::FenceIgnored`] is armed, returns a copy of an ended order to be treated as payable.
+/// Otherwise returns `None`.
 pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
     armed(Bug::FenceIgnored).then(|| Order { pay_by: None, ..order.clone() })
 }
 
-/// [`Bug::EventBeforeOrder`]: announces an order that may yet be refused.
+/// Publishes `OrderCreated` for an order that may yet be refused, if the deliberate bug
+/// [`Bug::EventBeforeOrder`] is armed. Otherwise does nothing.
 pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate) {
     if let (true, Some(currency)) = (armed(Bug::EventBeforeOrder), Currency::new("KRW")) {
         let (order, pay_by, source) = (command.id, draft.now(), Source::Direct);
@@ -102,7 +110,7 @@ pub(crate) fn skips_shipped_orders() -> bool {
 }
 
 /// Returns whether the seeded bug [`Bug::OtherTotalPays`] is armed, which accepts any total from
-/// the other shop.
+/// the external shop.
 pub(crate) fn ignores_total_elsewhere() -> bool {
     armed(Bug::OtherTotalPays)
 }

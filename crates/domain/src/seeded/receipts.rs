@@ -8,7 +8,9 @@ use crate::order::create;
 use crate::outcome::Refusal;
 use crate::view::View;
 
-/// [`Bug::LimitBeforeReceipt`]: whether the customer's limit hides their receipt.
+/// Returns whether a retried order skips its stored outcome because the customer has reached their
+/// limit or already holds units. Always `false` unless the deliberate bug
+/// [`Bug::LimitBeforeReceipt`] is armed.
 pub(crate) fn limit_hides_receipt<V: View>(draft: &mut Draft<'_, V>, command: &Command) -> bool {
     if !armed(Bug::LimitBeforeReceipt) {
         return false;
@@ -20,12 +22,14 @@ pub(crate) fn limit_hides_receipt<V: View>(draft: &mut Draft<'_, V>, command: &C
     matches!(refusal, Some(Refusal::AlreadyHolding { .. } | Refusal::LimitReached { .. }))
 }
 
-/// [`Bug::ReceiptIgnoresBody`]: an idempotency key replays its outcome for any request.
+/// Returns whether the deliberate bug [`Bug::ReceiptIgnoresBody`] is armed, which replays the
+/// outcome of an idempotency key even for a different request.
 pub(crate) fn ignores_body() -> bool {
     armed(Bug::ReceiptIgnoresBody)
 }
 
-/// [`Bug::NoReceipt`]: no outcome is remembered.
+/// Returns whether the deliberate bug [`Bug::NoReceipt`] is armed, which stores no outcome under an
+/// idempotency key.
 pub(crate) fn forgets_receipt() -> bool {
     armed(Bug::NoReceipt)
 }

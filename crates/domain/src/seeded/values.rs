@@ -2,7 +2,8 @@
 
 use firstcome_fault::{Bug, armed, shuffle};
 
-/// [`Bug::StampGoesBack`]: the leader's timestamp is used even if it is before the last log time.
+/// Returns whether the deliberate bug [`Bug::StampGoesBack`] is armed, which uses the leader's
+/// timestamp even if it is before the last log time.
 pub(crate) fn time_goes_back() -> bool {
     armed(Bug::StampGoesBack)
 }
@@ -18,13 +19,14 @@ pub(crate) fn left(units: Option<u64>) -> Option<u64> {
     if units.is_none() && armed(Bug::OversellOffByOne) { Some(0) } else { units }
 }
 
-/// [`Bug::BacklogDecides`]: a command is decided although the rows that it touches are not caught
-/// up.
+/// Returns whether the deliberate bug [`Bug::BacklogDecides`] is armed, which decides a command
+/// before the due timers that affect it have run.
 pub(crate) fn ignores_backlog() -> bool {
     armed(Bug::BacklogDecides)
 }
 
-/// [`Bug::UnorderedIteration`]: due rows are handled in an order that differs between nodes.
+/// Shuffles `rows` if the deliberate bug [`Bug::UnorderedIteration`] is armed, so that nodes run
+/// due timers in different orders. Otherwise does nothing.
 pub(crate) fn reorder<T>(rows: &mut [T]) {
     if armed(Bug::UnorderedIteration) {
         shuffle(rows);

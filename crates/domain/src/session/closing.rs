@@ -43,8 +43,8 @@ pub(super) fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId
     draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
-/// Returns a user's sessions of one kind, oldest first. Neither the sweep nor the catch-up changes
-/// sessions, so the rows before the decision are current.
+/// Returns the ids of a user's sessions of one kind, oldest first. Reads the state from before this
+/// decision, which is current because timers never change sessions.
 pub(crate) fn open_of<V: View>(
     draft: &Draft<'_, V>,
     user: UserId,

@@ -33,7 +33,7 @@ pub enum SessionKind {
 }
 
 impl SessionKind {
-    /// How many of this kind one user may have open.
+    /// Returns the maximum number of sessions of this kind that one user may have open.
     pub const fn most(self) -> usize {
         match self {
             Self::Login => LOGINS_MAX,

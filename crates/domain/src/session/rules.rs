@@ -150,7 +150,8 @@ fn open<V: View>(
     Ok(Done::Session(log_in(draft, &user, command.id, command.refresh_key)))
 }
 
-/// Opens a session for an authenticated user.
+/// Opens a login session for an authenticated user, and closes their oldest ones if they would have
+/// too many. `refresh_key` is the number of the cluster key for its refresh tokens.
 pub(crate) fn log_in<V: View>(
     draft: &mut Draft<'_, V>,
     user: &User,
@@ -224,7 +225,9 @@ fn close<V: View>(
     Ok(Done::Session(session))
 }
 
-/// Opens a session for one access token of a shop's server.
+/// Opens a non-renewable session for an access token that the seller's own server requests for a
+/// customer. Closes the customer's oldest such sessions if there are too many. Refuses for staff
+/// and blocked users.
 fn issue<V: View>(draft: &mut Draft<'_, V>, command: &SessionIssue) -> Result<Done, Refusal> {
     let lifecycle = 1..=ISSUED_LIFE_MAX_MS;
     field::require(lifecycle.contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;

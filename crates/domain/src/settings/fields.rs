@@ -7,7 +7,7 @@ use crate::field::{self, Errors};
 use crate::kernel::value::Money;
 
 impl Settings {
-    /// The fields that are out of range.
+    /// Validates the settings, and returns an error for each field that is out of range.
     pub fn check(&self) -> Errors {
         const MONTH: i64 = 30 * DAY;
         const CENTURY: i64 = 36_500 * DAY;
@@ -35,7 +35,7 @@ impl Settings {
 }
 
 impl SettingsExtra {
-    /// The fields that are out of range.
+    /// Validates the additional settings, and returns an error for each field that is out of range.
     pub fn check(&self) -> Errors {
         field::check().range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000).span(
             "/external_transfer_seconds",

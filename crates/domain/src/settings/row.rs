@@ -113,8 +113,8 @@ pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
 pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
 
 impl Settings {
-    /// Returns the settings of a new cluster: no timer marks an order as shipped or returned, and a
-    /// draw has room for everybody.
+    /// Returns the initial settings of a new cluster. No timer marks an order as shipped or
+    /// returned, and waitlists have their maximum size, so that a draw has room for everybody.
     pub fn for_new_cluster() -> Self {
         Self {
             waitlist_cap: WAITLIST_CAP_MAX,
@@ -126,8 +126,8 @@ impl Settings {
         }
     }
 
-    /// Returns how long an order stays in a status that it enters after `payment_pending`, if a
-    /// timer ends that status.
+    /// Returns the milliseconds after which a timer moves a paid order on from `status`. Returns
+    /// `None` if that timer is off, and for unpaid and final statuses.
     pub(crate) const fn stay_ms(&self, status: Status) -> Option<i64> {
         match status {
             Status::Paid => self.ship_after_ms,

@@ -53,7 +53,7 @@ impl Rule for SettingsExtraUpdate {
 }
 
 /// Validates and replaces all settings. An order follows the new ones from its next change of
-/// status.
+/// status. If `extra` is `None`, the additional settings stay as they are.
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SettingsUpdate,
@@ -73,8 +73,8 @@ fn update<V: View>(
     })
 }
 
-/// Returns the revision from which a second factor is mandatory. An API key may not switch that
-/// setting, because keys never manage access.
+/// Returns the revision at which `require_second_factor` was last switched, which is the current
+/// one if `next` switches it. Refuses a switch by an API key, because keys never manage access.
 fn second_factor_since<V: View>(
     draft: &mut Draft<'_, V>,
     next: &Settings,

@@ -159,12 +159,12 @@ impl ShippingRule {
 }
 
 impl Profile {
-    /// The rule that names a country, or else the one for the rest of the world.
+    /// Returns the rule that names a country, or else the one for the rest of the world.
     pub fn shipping_rule(&self, country: CountryCode) -> Option<&ShippingRule> {
         self.shipping.get(self.rule_of(country)?)
     }
 
-    /// The tax rate of everything that is shipped to a country, if its rule has one.
+    /// Returns the tax rate of everything that is shipped to a country, if its rule has one.
     pub fn shipping_tax_of(&self, country: CountryCode) -> Option<u16> {
         *self.shipping_tax.get(self.rule_of(country)?)?
     }
@@ -176,7 +176,8 @@ impl Profile {
 }
 
 impl Shop {
-    /// The number of the terms that are in force, if any are.
+    /// Returns the version number of the shop's current terms and conditions, or `None` if it has
+    /// none.
     pub fn terms_version(&self) -> Option<u64> {
         self.profile.pages.terms.as_ref().map(|_| self.last_terms)
     }

@@ -91,7 +91,8 @@ pub struct RecordedChange {
 }
 
 impl ListedName {
-    /// Creates an entry without a certificate, whose first order is due at once.
+    /// Creates the entry for a domain name without a TLS certificate. Its first certificate request
+    /// is due at once.
     pub fn new(name: &str) -> Self {
         Self { name: name.to_owned(), ..Self::default() }
     }
@@ -103,8 +104,9 @@ impl ListedName {
 }
 
 impl ShopNames {
-    /// Builds the list for a shop from before level 5, from its single certificate and the name in a node's
-    /// settings. If the certificate is for another name, that name comes second.
+    /// Builds the list of domain names for a shop from before feature level 5, which had a single
+    /// certificate in `acme`. The `configured` name comes first. If the certificate is for another
+    /// name, that name comes second.
     pub fn of_single(acme: &Acme, configured: &str) -> Self {
         let first = ListedName {
             name: configured.to_owned(),

@@ -18,8 +18,8 @@ pub struct SignInCode {
 }
 
 impl SignInCode {
-    /// Returns the mailbox hash, zero-padded to take the place of the address in the key of the
-    /// code's row.
+    /// Zero-pads a mailbox hash to an `EmailIndex`. A sign-in code is stored under this key instead
+    /// of under the hash of the exact address.
     pub fn row_index(mailbox: Digest) -> EmailIndex {
         let mut index = [0; 32];
         index.iter_mut().zip(mailbox).for_each(|(to, from)| *to = from);

@@ -131,7 +131,9 @@ impl SignInCode {
     }
 }
 
-/// Refuses a code that is wrong, or whose owner may no longer use it.
+/// Refuses a sign-in code if it is wrong, if signing in by code is off, or if `owner` may not sign
+/// in that way. A wrong code counts as a failed attempt. `owner` is `None` if the address has no
+/// account.
 fn require_code<V: View>(
     draft: &mut Draft<'_, V>,
     code: TypedCode,

@@ -39,8 +39,10 @@ impl Cause {
     }
 }
 
-/// Moves units inside a pool, or in from outside. Units that become available in a closed sale go
-/// on to its product at once (S12). The caller has checked that the source has enough units.
+/// Moves `quantity` units between the two stock buckets of `pool` that `reason` implies, such as
+/// from available to held, and records that in the ledger. Units that become available in a closed
+/// sale go on to its product at once (invariant S12). The caller has checked that the source has
+/// enough units.
 pub(crate) fn shift<V: View>(
     draft: &mut Draft<'_, V>,
     pool: PoolId,
@@ -93,7 +95,7 @@ fn write<V: View>(
     draft.record_movement(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
 }
 
-/// The pool of a product or sale that exists.
+/// Returns the stock pool of a product or sale. Panics if it does not exist.
 pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool> {
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
@@ -117,7 +119,8 @@ pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Resul
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }
 }
 
-/// Sends what is available in a closed sale on to its product (S12).
+/// Moves all available units of a closed sale back to its product's general stock (invariant S12).
+/// `order` is the order that freed them, if any, for the ledger.
 pub(crate) fn return_leftover<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,

@@ -32,14 +32,14 @@ pub struct Balances {
 }
 
 impl Balances {
-    /// All units of the pool (S1).
+    /// Returns the sum of the available, held, sold and scrapped units (invariant S1).
     pub fn stocked(self) -> u64 {
         [self.available, self.held, self.sold, self.scrapped]
             .into_iter()
             .fold(0, u64::saturating_add)
     }
 
-    /// The units in one bucket; none are counted outside.
+    /// Returns the number of units in `bucket`, which is always 0 for `Bucket::Outside`.
     pub const fn units(self, bucket: Bucket) -> u64 {
         match bucket {
             Bucket::Outside => 0,
@@ -50,7 +50,7 @@ impl Balances {
         }
     }
 
-    /// The balances after a movement; `None` when the source does not cover it.
+    /// Returns the balances after a movement; `None` when the source does not cover it.
     #[must_use]
     pub fn after(mut self, movement: Movement) -> Option<Self> {
         if let Some(from) = self.units_mut(movement.from) {
@@ -147,7 +147,7 @@ impl Reason {
         }
     }
 
-    /// The word in listings of the ledger.
+    /// Returns this reason's name in listings of the stock ledger, such as `stock_in`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::StockIn => "stock_in",

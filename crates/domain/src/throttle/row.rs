@@ -49,7 +49,7 @@ impl LoginFailures {
         }
     }
 
-    /// Until when the next try has to wait, if it has to.
+    /// Returns the time until which logins are throttled, or `None` if one may be tried at `now`.
     pub fn wait(&self, now: Millis) -> Option<Millis> {
         self.wait_until.filter(|until| now < *until)
     }

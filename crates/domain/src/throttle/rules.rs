@@ -30,8 +30,9 @@ impl Rule for LoginFail {
     }
 }
 
-/// Counts a wrong password. Attempts that raced with the one that started a wait are refused, like
-/// any during the wait, and are not counted.
+/// Counts a failed login for an e-mail address and kind of device, and starts a growing lockout
+/// once there are too many. During a lockout, it refuses without counting, even for attempts that
+/// raced with the one that started it.
 fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, Refusal> {
     let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;
@@ -59,7 +60,8 @@ pub(crate) fn require_no_wait<V: View>(
     wait.map_or(Ok(()), |until| Err(Refusal::LoginThrottled { until }))
 }
 
-/// Clears the failures of an address, after its owner has authenticated.
+/// Deletes the count of failed logins for an e-mail address and kind of device, after its owner has
+/// authenticated. Keeps a counter that is shared with failures of other addresses.
 pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, email: EmailIndex, device: Device) {
     let slot = LoginFailures::slot_of(email, device);
     if draft.get::<LoginFailures>(slot).is_some_and(|row| row.email == Some(email)) {
@@ -67,7 +69,8 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, email: EmailIndex, device
     }
 }
 
-/// How long the next try has to wait after this many wrong ones, in milliseconds.
+/// Returns the lockout in milliseconds after this many failed attempts, which doubles with each up
+/// to a maximum. Returns `None` for the first `FREE_FAILURES`.
 pub(crate) fn wait_after(failures: u32) -> Option<i64> {
     let doublings = failures.checked_sub(FREE_FAILURES.saturating_add(1))?;
     let wait_ms = 1i64.checked_shl(doublings).and_then(|factor| factor.checked_mul(FIRST_WAIT_MS));

@@ -5,7 +5,7 @@ use crate::kernel::id::UserId;
 use crate::kernel::value::EmailIndex;
 use crate::view::View;
 
-/// The user with this e-mail address.
+/// Returns the user with this e-mail address.
 pub fn by_email(view: &impl View, email: EmailIndex) -> Option<UserId> {
     let head = email.head();
     let (first, last) = ((head, UserId::new(0)), (head, UserId::new(u128::MAX)));

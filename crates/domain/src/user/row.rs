@@ -101,22 +101,24 @@ impl User {
         }
     }
 
-    /// The second factor that their logins need.
+    /// Returns the user's second factor, or `None` if they have none or its setup is not confirmed.
     pub fn second_factor(&self) -> Option<&SecondFactor> {
         self.extra.second_factor.as_deref().filter(|factor| factor.is_confirmed)
     }
 
-    /// Whether they have an account that was made without the hash of its mailbox.
+    /// Returns whether the user has an account but no stored mailbox hash, which identifies all
+    /// spellings of their e-mail address.
     pub const fn lacks_mailbox(&self) -> bool {
         self.account.is_some() && self.extra.mailbox.is_none()
     }
 
-    /// Whether they have an account with a password.
+    /// Returns whether the user has an account with a password.
     pub fn has_password(&self) -> bool {
         self.account.as_ref().is_some_and(|account| account.password_version > 0)
     }
 
-    /// Returns whether the user may sign in with a code alone.
+    /// Returns whether the user may sign in with an e-mailed code alone: they are an active
+    /// customer without a second factor.
     pub fn takes_codes(&self) -> bool {
         self.is_active() && self.role == Role::Customer && self.second_factor().is_none()
     }
@@ -126,7 +128,7 @@ impl User {
         self.status == UserStatus::Active
     }
 
-    /// Whether they can sign in as an admin.
+    /// Returns whether the user is an admin who has an account, and is neither blocked nor erased.
     pub fn is_active_admin(&self) -> bool {
         self.is_active() && self.role == Role::Admin && self.account.is_some()
     }

@@ -284,7 +284,9 @@ fn password_changed<V: View>(draft: &mut Draft<'_, V>, user: UserId) {
     effect::notify(draft, user, Notice::PasswordChanged);
 }
 
-/// Changes a user's role, or blocks or unblocks them. At least one admin who can log in must remain.
+/// Changes a user's role, or blocks or unblocks them. At least one admin who can log in must
+/// remain. Blocking closes all the user's sessions, and a promotion closes those that were not
+/// authenticated strongly enough for the new role.
 fn manage<V: View>(
     draft: &mut Draft<'_, V>,
     command: &UserManage,
@@ -354,8 +356,9 @@ pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) {
     draft.put(User { data_key: Some(new.data_key.clone()), external, ..user });
 }
 
-/// Removes everything that identifies a person: without the key, what was sealed under it stays
-/// unreadable wherever a copy is left. The facts of their orders stay.
+/// Erases a user: deletes their account, data key, sessions, addresses, wishlist, waitlist entries
+/// and reminders, but keeps their orders. Without the key, any copy of their encrypted data is
+/// unreadable. Refuses for the last admin, and for a user who has open orders or is owed money.
 fn erase<V: View>(
     draft: &mut Draft<'_, V>,
     command: UserErase,
@@ -385,7 +388,8 @@ fn erase<V: View>(
     Ok(Done::User(command.id))
 }
 
-/// Returns whether these rows allow a user to be erased.
+/// Returns whether a user may be erased: they are not the last admin, have no open orders, and are
+/// owed no money. Also `true` for an unknown user.
 pub fn may_be_erased(rows: &impl View, id: UserId) -> bool {
     let mut draft = Draft::new(rows, Stamp::default());
     draft.get::<User>(id).is_none_or(|user| require_erasable(&mut draft, &user).is_ok())
@@ -413,8 +417,8 @@ fn next_epoch<V: View>(user: &User, draft: &Draft<'_, V>) -> User {
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }
 }
 
-/// Returns the first two admins who can sign in. Neither the sweep nor the catch-up changes users,
-/// so the rows before the decision are current.
+/// Returns up to two admins who can sign in. Reads the state from before this decision, which is
+/// current because timers never change users.
 fn active_admins<V: View>(draft: &Draft<'_, V>) -> Vec<UserId> {
     draft.base().scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 2)
 }

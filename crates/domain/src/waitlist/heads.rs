@@ -22,7 +22,8 @@ pub(crate) struct Head {
     pub(crate) id: WaitlistEntryId,
 }
 
-/// The first waiting entry of the smallest quantity from `small` to `large` that anybody waits for.
+/// Returns the entry on the pool's waitlist that wants the fewest units within `small..=large`,
+/// taking the earliest among equals. Returns `None` if nobody waits for such a quantity.
 pub(crate) fn head<V: View>(
     draft: &Draft<'_, V>,
     pool: PoolId,
@@ -48,7 +49,8 @@ pub(crate) fn head<V: View>(
     passed.chain(stored).min_by_key(|head| (head.size, head.rank))
 }
 
-/// The first entry of each quantity up to `large`, the smallest first.
+/// Returns the earliest entry on the pool's waitlist for each requested quantity up to `large`,
+/// smallest quantity first.
 pub(crate) fn each<V: View>(
     draft: &Draft<'_, V>,
     pool: PoolId,

@@ -24,12 +24,14 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// The first instant at which an entry may be served.
+    /// Returns the earliest time at which this rate limiter lets the next waitlist entry become an
+    /// order.
     pub(crate) fn next_at(self) -> Millis {
         Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
     }
 
-    /// Returns the pace after the waitlist of the sale `line` has had a turn at `now`.
+    /// Returns this rate limiter advanced by one admission at `now`, at a rate of `per_second`.
+    /// Records `line` as the sale whose waitlist was served last.
     pub(crate) fn after_turn(self, line: SaleId, now: Millis, per_second: u32) -> Self {
         let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
         let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());

@@ -10,8 +10,8 @@ use crate::kernel::value::Revision;
 use crate::stock::row::Pool;
 use crate::view::View;
 
-/// Returns the number of entries on the same waitlist with an earlier ticket, counted up to `most`;
-/// `None` if the entry has ended.
+/// Returns the number of entries ahead of `entry` on its waitlist, counted up to `most`; `None` if
+/// the entry has ended.
 pub fn position(view: &impl View, entry: &WaitlistEntry, most: usize) -> Option<u32> {
     entry.is_waiting().then(|| before(view, entry, entry.rank(), most))
 }
@@ -25,8 +25,9 @@ pub struct Ahead {
     pub is_exact: bool,
 }
 
-/// Counts the entries ahead on a waitlist with a draw, scanning at most `most`. `place` is the
-/// entry's place, once it is drawn. `None` if the entry has ended, or has a lot but no place yet.
+/// Returns an upper bound on the entries ahead of `entry` on a waitlist with a draw, and whether it
+/// is exact. Scans at most `most` entries. `place` is the entry's drawn position. Returns `None` if
+/// the entry has ended, or takes part in a draw that has not been held yet.
 pub fn ahead_in_draw(
     view: &impl View,
     draw: &Draw,

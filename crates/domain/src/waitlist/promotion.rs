@@ -46,8 +46,8 @@ const PLACES_MAX: u32 = 128;
 /// The most open sales checked when their product is offered again.
 const SALES_MAX: usize = 1_000;
 
-/// Serves the waitlists of all pools that this decision changed. Work that does not fit into one
-/// log entry is scheduled for the next.
+/// Turns waitlist entries into orders, as far as stock allows, for all pools that this decision
+/// changed. Work that does not fit into one log entry is scheduled for the next.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
     let mut pools = changed(draft);
     pools.sort_by_cached_key(|pool| had_its_turn(draft, *pool));
@@ -58,9 +58,9 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Schedules promotion for the waitlists whose pools got units while the shop was closed. The work
-/// is unbounded: it happens once, and a skipped waitlist would keep waiting although units are
-/// available.
+/// Sets an immediate timer for every waitlist that can be served, because its pool may have got
+/// units while the shop was closed. The work is unbounded: it happens once, and a skipped waitlist
+/// would keep waiting although units are available.
 pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
     let removed = draft.base().rows::<RemovedAhead>(SaleId::new(0), usize::MAX);
     for pool in
@@ -112,7 +112,7 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     pools
 }
 
-/// Whether the pool takes orders now.
+/// Returns whether the pool takes orders now.
 fn is_orderable<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     create::target(draft, pool).is_ok_and(|(product, sale)| {
         create::require_open(draft, &once((&*product, sale.as_deref()))).is_ok()
@@ -128,7 +128,9 @@ enum Turn {
     Drawn(Arc<Draw>),
 }
 
-/// Serves one waitlist: repeatedly promotes the first entry whose quantity is available.
+/// Turns the entries of a pool's waitlist into orders, each time taking the first whose quantity is
+/// available. If the log entry is full or the sale's admission rate is reached, sets a timer to
+/// continue.
 fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
     let sale = if let PoolId::Sale(id) = pool { draft.get::<Sale>(id) } else { None };
     let mut shuffle = None;
@@ -161,8 +163,10 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
     }
 }
 
-/// Picks the next turn. Entries that a draw has passed come first, then the rest of the draw, then
-/// entries that joined later.
+/// Picks who on a pool's waitlist is served next, or returns `None` if nobody can be now. Entries
+/// that a draw skipped earlier come first, then the rest of the draw, then entries that joined
+/// later. If the free units are too few for any entry of the draw, this may start to hold them
+/// back, and set a timer.
 fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
@@ -189,8 +193,9 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
     head.map(Turn::Listed)
 }
 
-/// Advances the cursor by one place, and returns that place's entry if it is waiting and can be
-/// served. An entry that wants more than is available keeps its place.
+/// Moves a draw's cursor past the next drawn position, and returns the waitlist entry at that
+/// position if it can be served now. Otherwise returns `None`; a waiting entry, such as one that
+/// wants more than is available, keeps its position for later.
 fn advance<V: View>(
     draft: &mut Draft<'_, V>,
     sale: Option<&Sale>,
@@ -240,8 +245,8 @@ fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
     draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
 }
 
-/// Returns whether this variant of a paced sale has had its turn, so that the other variants go
-/// first.
+/// Returns whether this variant's waitlist was already served in the current round-robin pass of a
+/// rate-limited sale, so that the other variants go first. Always `false` without a rate limit.
 fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
@@ -258,8 +263,9 @@ fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)
     ))
 }
 
-/// Turns an entry into an order, under the current rules for any order. If a rule refuses for good,
-/// the entry ends. Returns whether an order was placed.
+/// Places an order for a waitlist entry, with the checks of any order, and notifies the buyer.
+/// Returns whether it was placed. If not, the entry ends, unless its customer only has an unpaid
+/// order on the sale: then it is skipped and keeps its place.
 fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
@@ -336,7 +342,8 @@ fn reason(refusal: &Refusal) -> EntryEnd {
     }
 }
 
-/// Schedules the next promotion for the first log entry at or after `at` (S8).
+/// Sets the timer of the pool's product or sale, so that its waitlist is served again at `at`
+/// (invariant S8). A sale's earlier opening or closing time takes precedence.
 fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, at: Millis) {
     match pool {
         PoolId::Product(id) => {

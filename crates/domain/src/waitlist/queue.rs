@@ -76,7 +76,7 @@ pub(crate) fn would_be_stranded<V: View>(
         && offers.any(|(product, _)| is_concerned(&product) && strands(&product))
 }
 
-/// A customer's waiting entries, in the order of the log.
+/// Returns a customer's waitlist entries that are still waiting, oldest first.
 pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<WaitlistEntry>> {
     let first = (customer, false, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (customer, false, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
@@ -87,8 +87,8 @@ pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Ar
 
 /// Copies a saved address that is being removed into the entries that refer to it.
 ///
-/// Below level 3, [`head`] then skips these entries in this decision. Nobody is served out of turn:
-/// a removal frees no units, and promotion has already run.
+/// Below feature level 3, [`head`] then skips these entries in this decision. Nobody is served out
+/// of turn: a removal frees no units, and promotion has already run.
 pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
@@ -98,7 +98,8 @@ pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
     }
 }
 
-/// Ends an entry without an order.
+/// Takes an entry off its waitlist without an order, and returns the ended entry. Notifies the
+/// customer, unless they caused this themselves or the sale has closed.
 pub(crate) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,
@@ -132,7 +133,8 @@ pub(crate) fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, 
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
-/// Returns whether a waiting entry becomes a reservation at its turn.
+/// Returns whether a waitlist entry becomes a reservation (an order that does not bind its buyer
+/// yet) when it is served.
 pub(super) fn is_reserving<V: View>(draft: &mut Draft<'_, V>, entry: WaitlistEntryId) -> bool {
     draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
 }
@@ -210,8 +212,9 @@ pub(super) fn rewrite<V: View>(
     }
 }
 
-/// Updates a customer's entries when their unpaid order for `line` begins or ends. While it lasts,
-/// their entries for the other variants of that sale are passed over.
+/// Marks a customer's waitlist entries for the other variants of a sale as skipped while they have
+/// an unpaid order for `line` (`is_holding`), and as waiting again when it ends. Only sales with a
+/// draw are marked in advance; others are checked when the entry is served.
 pub(crate) fn follow_hold<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -285,7 +288,7 @@ pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     }
 }
 
-/// Removes an entry that has ended.
+/// Deletes a waitlist entry that has ended, with any record of its removal by staff.
 pub(crate) fn delete<V: View>(draft: &mut Draft<'_, V>, id: WaitlistEntryId) {
     if draft.get::<WaitlistEntry>(id).is_some_and(|it| it.reason == Some(EntryEnd::RemovedByShop)) {
         draft.delete::<EntryRemoval>(id);

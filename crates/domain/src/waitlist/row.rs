@@ -28,7 +28,7 @@ pub enum EntryStatus {
 }
 
 impl EntryStatus {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Waiting | Self::PassedOver => "waiting",
@@ -63,7 +63,7 @@ pub enum EntryEnd {
 }
 
 impl EntryEnd {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::ByCustomer => "by_customer",
@@ -122,15 +122,15 @@ impl WaitlistEntry {
         self.status == EntryStatus::Waiting
     }
 
-    /// Returns whether the entry is waiting in a draw, and the cursor has not reached it.
+    /// Returns whether the entry is waiting in a draw that has not yet been served up to its
+    /// position.
     pub fn is_unreached(&self) -> bool {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
-    /// Returns the entry's sort key in the waitlist's indexes: its ticket, or else the place at
-    /// which a draw passed it. Each leaf took a log entry, so every place is below the tickets of
-    /// later entries. Entries that the cursor has not reached have no rank yet, and are listed
-    /// last.
+    /// Returns the entry's sort key on its waitlist: the revision at which it joined or, in a draw,
+    /// its drawn position. Entries that the draw has not reached yet sort last. Drawn positions
+    /// sort before those who join later, because each entrant used up a revision.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))

@@ -48,8 +48,8 @@ impl Rule for WaitlistJoin {
         Needs::AnyUser
     }
 
-    /// Returns the same rows to catch up as an order would, because a customer who could buy must
-    /// not join the waitlist.
+    /// Returns the rows whose due timers must run before joining. They are the same as for an
+    /// order, because a customer who could buy must not join the waitlist.
     fn touches(&self) -> Vec<Touch> {
         let line = RequestedLine { target: self.target, quantity: self.quantity };
         create::touches(&[line], Touch::OwnHold)
@@ -126,8 +126,9 @@ impl Rule for WaitlistRemove {
     }
 }
 
-/// Enters a draw before its opening. Otherwise joins the end of the waitlist, if only a lack of
-/// stock keeps the customer from ordering.
+/// Adds the customer to a waitlist: as an entrant of the sale's draw if that still takes entries,
+/// and otherwise at the end. Refuses if they could order right now, are already waiting, may not
+/// buy, or the waitlist is off or full.
 fn join<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -241,8 +242,9 @@ fn join<V: View>(
     Ok(Done::WaitlistEntry { entry, position })
 }
 
-/// Refuses unless the waitlist takes entries: while its draw is collecting, or else while the pool
-/// takes orders.
+/// Refuses unless the waitlist can be joined now, which normally requires that the product or sale
+/// takes orders. If `is_collecting`, the sale's draw is taking entries, which is also allowed
+/// before the opening, from `entries_open_at` on.
 fn require_open<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,
@@ -260,7 +262,7 @@ fn require_open<V: View>(
     if restore::is_closed(draft) { Err(Refusal::ShopClosed) } else { Ok(()) }
 }
 
-/// Whether an entry waits for any variant of the same sale.
+/// Returns whether an entry waits for any variant of the same sale.
 fn is_part_of<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, sale: &Sale) -> bool {
     queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }

@@ -19,8 +19,9 @@ pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Mi
     (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
 }
 
-/// Starts holding back free units that are too few for any entry of the draw, if they were just
-/// freed and not held back before. Returns when the hold ends, or `None` if there is none.
+/// Reserves a sale's free units for one payment period when they are too few for any entry of its
+/// draw, so that later buyers cannot take them. Units that were reserved before start no new
+/// period. Returns when the current period ends, or `None` if none is running.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw) -> Option<Millis> {
     if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
         return None;
@@ -32,14 +33,16 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw)
     until(draft, draw)
 }
 
-/// Whether an entry of the draw still waits, and would be served.
+/// Returns whether any entrant of the draw is still waiting and could be served, given enough
+/// units.
 fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
     let mut heads = heads::each(draft, PoolId::Sale(draw.sale), u8::MAX);
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
 
-/// Returns whether this decision freed units in an empty pool, and they were not held back before.
-/// Units that were held back come from orders placed after that period ended.
+/// Returns whether this decision freed units in a sale that had none available, and they were not
+/// already reserved for its draw during the period `last`. Units from an order placed after that
+/// period count as already reserved.
 fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();

@@ -44,7 +44,7 @@ pub enum DisabledBy {
 }
 
 impl DisabledBy {
-    /// The name in the API.
+    /// Returns the string that stands for this variant in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Staff => "staff",

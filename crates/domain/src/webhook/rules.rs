@@ -182,8 +182,10 @@ impl Rule for WebhookReport {
     }
 }
 
-/// Records the leader's progress. The report is ignored if the progress row has changed since,
-/// because staff requested a replay or another node reported first.
+/// Records a round of webhook deliveries: advances the position, and schedules the next attempt.
+/// Disables the webhook if its endpoint is gone or has failed for too long. The report is ignored
+/// if the progress has changed since, because staff requested a replay or another node reported
+/// first.
 fn report<V: View>(draft: &mut Draft<'_, V>, command: &WebhookReport) -> Result<Done, Refusal> {
     field::require(command.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
     for code in command.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {

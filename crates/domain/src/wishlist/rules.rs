@@ -73,7 +73,8 @@ impl Rule for WishlistOrder {
     }
 }
 
-/// Puts a target on the list, or changes its quantity. Stock is not looked at.
+/// Puts a product or sale on the customer's wishlist, or sets its quantity there. Refuses if the
+/// product is discontinued or the list is full, but does not check stock.
 fn set<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -145,8 +146,9 @@ pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<
     items.map(|item| RequestedLine { target: item.target, quantity: item.quantity }).collect()
 }
 
-/// Returns the targets on the list, in the order in which they were added. Neither the sweep nor
-/// the catch-up changes wishlists, so the rows before the decision are current.
+/// Returns up to `limit` products and sales on the customer's wishlist, in the order in which they
+/// were added. Reads the state from before this decision, which is current because timers never
+/// change wishlists.
 fn targets<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> Vec<PoolId> {
     let first = (customer, REVISIONS.0, PoolId::Product(ProductId::new(0)));
     let last = (customer, REVISIONS.1, PoolId::Sale(SaleId::new(u128::MAX)));

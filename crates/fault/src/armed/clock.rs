@@ -17,7 +17,8 @@ static CLOCK: Mutex<Option<Skew>> = Mutex::new(None);
 /// Read instead of the machine's clock.
 static SOURCE: Mutex<Option<fn() -> i64>> = Mutex::new(None);
 
-/// What to add to the machine's clock now, in ms.
+/// Returns the injected clock error in milliseconds, including its drift so far, or 0 if none is
+/// set.
 pub fn clock_offset_ms() -> i64 {
     let Some(wrong) = *locked(&CLOCK) else { return 0 };
     let elapsed_ms = i64::try_from(wrong.since.elapsed().as_millis()).unwrap_or(i64::MAX);
@@ -25,7 +26,8 @@ pub fn clock_offset_ms() -> i64 {
     wrong.offset_ms.saturating_add(drifted)
 }
 
-/// The clock of this process, for bugs that read one where they must not; ms since 1970.
+/// Returns the wall clock in milliseconds since 1970, including any injected error. Deliberate bugs
+/// use it to read a clock where they must not.
 pub fn wall_ms() -> i64 {
     let source = *locked(&SOURCE);
     if let Some(source) = source {
@@ -40,7 +42,8 @@ pub fn clock_from(source: fn() -> i64) {
     *locked(&SOURCE) = Some(source);
 }
 
-/// From now on the clock is off by this much, and runs fast by this many parts in a million.
+/// Injects a clock error, replacing any earlier one: the clock is off by `offset_ms`, and from now
+/// on runs fast by `drift_ppm` parts per million.
 pub(super) fn set(offset_ms: i64, drift_ppm: i64) {
     *locked(&CLOCK) = Some(Skew { offset_ms, drift_ppm, since: Instant::now() });
 }

@@ -63,7 +63,8 @@ fn bind(path: &Path) -> io::Result<UnixListener> {
     Ok(listener)
 }
 
-/// Answers one client until it leaves.
+/// Executes each line from a client of the fault control socket as a JSON command, and replies with
+/// a JSON line, until the client disconnects.
 fn serve_client(stream: UnixStream) {
     let Ok(mut out) = stream.try_clone() else { return };
     let mut lines = BufReader::new(stream);

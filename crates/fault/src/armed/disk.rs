@@ -84,7 +84,7 @@ pub(super) fn plan(plan: Option<Plan>) {
     PLANNED.store(plan.is_some(), Ordering::Relaxed);
 }
 
-/// How often each fault happened.
+/// Returns the name of each kind of disk fault, with how often it was injected.
 pub(super) fn fired() -> [(&'static str, u64); 3] {
     let [eio, enospc, slow] = locked(&DISK).fired;
     [("eio", eio), ("enospc", enospc), ("slow", slow)]

@@ -89,7 +89,7 @@ fn set_bug(bug: Bug, on: bool) {
     }
 }
 
-/// The armed bugs, and how often each was asked for.
+/// Returns the name of each enabled deliberate bug, with how often it has fired.
 fn armed_bugs() -> Vec<(&'static str, u64)> {
     let bits = bugs().load(Ordering::Relaxed);
     let armed = Bug::ALL.iter().filter(|(_, bug)| bits & bit(*bug) != 0);

@@ -61,8 +61,8 @@ fn exif(tiff: &mut [u8]) -> Option<()> {
     Some(())
 }
 
-/// Blanks the attribute or element whose name has its colon at offset `colon`, if it is a
-/// coordinate.
+/// Overwrites an XMP attribute or element with spaces if it is a GPS coordinate. `colon` is the
+/// offset of the colon in its name. Returns `None` if nothing was changed.
 fn xmp(xml: &mut [u8], colon: usize) -> Option<()> {
     let is_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
     let start = colon - xml[..colon].iter().rev().take_while(is_name).count();
@@ -83,7 +83,8 @@ fn xmp(xml: &mut [u8], colon: usize) -> Option<()> {
     Some(())
 }
 
-/// Whether a name is like `exif:GPSLatitude`. Some drones write "Longtitude".
+/// Returns whether a metadata field's name denotes a GPS coordinate, such as `exif:GPSLatitude`.
+/// Includes the misspelling "Longtitude", which some drones write.
 pub(super) fn is_coordinate(name: &[u8]) -> bool {
     let ends = ["latitude", "longitude", "longtitude", "gpsaltitude", "gpscoordinates"];
     ends.iter().any(|end| {

@@ -95,7 +95,9 @@ fn png(file: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// Whether a text chunk has coordinates: by its keyword, as XMP, or as a profile in hexadecimal.
+/// Returns whether a PNG text chunk of type `kind` has GPS coordinates: by its keyword, as XMP, or
+/// as a profile in hexadecimal. Decompressed bytes are subtracted from `budget`. Once that is used
+/// up, any compressed chunk counts as having coordinates.
 fn has_location(kind: &[u8], data: &[u8], budget: &mut u64) -> bool {
     let mut parts = data.splitn(2, |byte| *byte == 0);
     let (keyword, rest) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());

@@ -54,7 +54,8 @@ pub enum PriceError {
 }
 
 impl PriceError {
-    /// Whether the price could be read in a shop with the right currency.
+    /// Returns whether parsing failed because the price names no currency, or has an ambiguous
+    /// symbol such as `$`. A suitable default currency would resolve either.
     pub const fn needs_currency(&self) -> bool {
         matches!(self, Self::NoCurrency | Self::SharedSymbol { .. })
     }

@@ -33,7 +33,8 @@ pub fn read(text: &str, currency: Option<Currency>) -> Result<Money, PriceError>
     text.parse::<Price>()?.settle(currency)
 }
 
-/// Reads a price that a program wrote, so that the point of `1.299` starts the decimals.
+/// Parses a price that a program wrote, with `currency` as the default. Unless the price has a
+/// currency symbol, the point in `1.299` is always a decimal point.
 pub fn read_plain(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
     let price: Price = text.parse()?;
     // Programs write no symbols, so a price with a symbol was typed by a person.
@@ -98,7 +99,8 @@ impl Price {
         self.sign.as_ref().is_some_and(Sign::is_certain)
     }
 
-    /// The amount in the currency that the price names, or else in `given`.
+    /// Converts the parsed price to minor units of the currency that it names, or else of `given`.
+    /// Fails if the currency or a separator is ambiguous, or if it has too many decimals.
     pub fn settle(&self, given: Option<Currency>) -> Result<Money, PriceError> {
         let (currency, places) = currency_of(self.sign.as_ref(), given)?;
         let numeral = &self.numeral;
@@ -120,7 +122,8 @@ impl Price {
         Ok(Money { amount: i64::try_from(amount).map_err(|_| NumberError::TooLarge)?, currency })
     }
 
-    /// Whether a separator groups thousands in a currency that has decimals.
+    /// Returns whether the ambiguous separator `mark`, as in `1,299`, groups thousands, going by
+    /// the conventions of the currency `code` and the position of the price's symbol.
     fn groups_with(&self, mark: char, code: &str) -> bool {
         let among = |codes: &str| codes.split(' ').any(|it| it == code);
         // Countries with the euro or the Canadian dollar use both conventions, and the position of

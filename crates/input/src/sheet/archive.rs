@@ -81,7 +81,8 @@ fn normal(name: &str) -> String {
     name.replace('\\', "/").to_ascii_lowercase()
 }
 
-/// Whether a name has no escapes, so that it means the same part here and to calamine.
+/// Returns whether a ZIP entry's name is non-empty and has only ASCII letters, digits and `._-`.
+/// Such a name has no escapes, so the workbook parser calamine resolves it as we do.
 fn is_plain(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b))
 }
@@ -100,7 +101,8 @@ fn check_size(archive: &mut Archive<'_>) -> Result<(), Cause> {
     Ok(())
 }
 
-/// Calls `visit` with each opening tag of these parts, and stops at the first error.
+/// Calls `visit` with each opening XML tag in the ZIP entries whose indexes are in `parts`, and
+/// stops at the first error.
 fn each_tag(
     archive: &mut Archive<'_>,
     parts: &[usize],

@@ -86,7 +86,8 @@ impl<'a> Iterator for Rows<'a> {
 }
 
 impl<'a> Rows<'a> {
-    /// Reads a row and its line end.
+    /// Parses the next CSV row, and advances past its line end. A quoting error is stored in the
+    /// row's `broken` field; only an exceeded size limit returns `Err`.
     fn row(&mut self) -> Result<Row<'a>, Fault> {
         let mut row = Row::new(self.number);
         loop {
@@ -118,7 +119,9 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Reads a cell, up to the separator or line end after it.
+    /// Parses the next CSV cell, and advances to the separator or line end after it. Returns its
+    /// unquoted text, with `Kind::Text` if it was quoted and `Kind::Bare` if not. Fails on a stray
+    /// or unclosed quote.
     fn cell(&mut self) -> Result<(Cow<'a, str>, Kind), Cause> {
         let open = self.after_spaces(self.at);
         if self.byte(open) == b'"' {
@@ -147,7 +150,8 @@ impl<'a> Rows<'a> {
         Ok((text.into(), Kind::Bare))
     }
 
-    /// The first quote from here on that is not doubled.
+    /// Returns the byte offset of the first `"` at or after `from` that is not escaped by doubling,
+    /// if any.
     fn closing_quote(&self, mut from: usize) -> Option<usize> {
         loop {
             let quote = from + self.text[from..].find('"')?;
@@ -177,7 +181,7 @@ impl<'a> Rows<'a> {
     }
 }
 
-/// Whether the quotes of a cell can only be part of its text: `"Moon" lamp`, `27" screen`.
+/// Returns whether the quotes of a cell can only be part of its text: `"Moon" lamp`, `27" screen`.
 fn has_literal_quotes(text: &str) -> bool {
     let quotes = text.matches('"').count();
     if text.starts_with('"') {

@@ -68,8 +68,8 @@ fn harmless(cell: &str) -> String {
     parts.flat_map(|part| [if needs_mark(part) { "'" } else { "" }, part]).collect()
 }
 
-/// A cell without the apostrophes of [`harmless`], and without what people and programs put around
-/// a number to keep it as text: `'0123`, `="0123"`.
+/// Unescapes a cell: removes the apostrophes that [`harmless`] puts before formulas, and the
+/// quoting that keeps a number as text, as in `'0123` or `="0123"`.
 pub(super) fn plain(cell: &str) -> Cow<'_, str> {
     let inner = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
     if let Some(inner) = inner.filter(|inner| !inner.contains('"')) {

@@ -2,12 +2,13 @@
 
 use super::fault::Cause;
 
-/// Whether it is a ZIP archive, as a workbook is.
+/// Returns whether the file starts with a ZIP signature, as an .xlsx workbook does.
 pub(super) fn is_zip(file: &[u8]) -> bool {
     file.starts_with(b"PK\x03\x04") || file.starts_with(b"PK\x05\x06")
 }
 
-/// Returns what the file is, if its first bytes show that it is not text.
+/// Returns the error for a file whose first bytes show an unsupported format, such as an old
+/// workbook, a PDF or a picture. Otherwise returns `None`.
 pub(super) fn unsupported(file: &[u8]) -> Option<Cause> {
     Some(match file {
         [0xd0, 0xcf, 0x11, 0xe0, ..] => Cause::OldOrEncrypted,

@@ -22,12 +22,12 @@ pub struct Header {
 }
 
 impl Header {
-    /// Whether the file has the column of this name.
+    /// Returns whether the file has the column of this name.
     pub fn has(&self, column: &str) -> bool {
         self.place_of(column).is_some()
     }
 
-    /// The title of the column of this name, as the file writes it.
+    /// Returns the title of the column of this name, as the file writes it.
     pub fn title(&self, column: &str) -> Option<&str> {
         self.titles.get(&self.place_of(column)?).map(String::as_str)
     }

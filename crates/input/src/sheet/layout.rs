@@ -25,7 +25,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The required columns, then the optional ones.
+    /// Returns the required columns, then the optional ones.
     pub fn columns(&self) -> impl Iterator<Item = &'static Column> + use<> {
         self.required.iter().chain(self.optional)
     }
@@ -64,17 +64,20 @@ pub(super) enum Holds {
 }
 
 impl Column {
-    /// A column of ids, codes, flags, dates or the like.
+    /// Defines an import column for ids, codes, flags, dates or the like. `aliases` are other
+    /// titles that a file may give it.
     pub const fn new(name: &'static str, aliases: &'static [&'static str]) -> Self {
         Self { name, aliases, holds: Holds::Anything, several: Several::Best, is_minor: false }
     }
 
-    /// A column of prices or counts, which a comma may split.
+    /// Defines an import column for prices or counts, with `aliases` as other accepted titles. Its
+    /// cells are checked for numbers such as `1,000` that an unquoted comma has split.
     pub const fn number(name: &'static str, aliases: &'static [&'static str]) -> Self {
         Self { holds: Holds::Numbers, ..Self::new(name, aliases) }
     }
 
-    /// A column of names or descriptions, where bare digits are suspect.
+    /// Defines an import column for names or descriptions, with `aliases` as other accepted titles.
+    /// A bare number in it is taken as a sign that the row's cells have shifted.
     pub const fn words(name: &'static str, aliases: &'static [&'static str]) -> Self {
         Self { holds: Holds::Words, ..Self::new(name, aliases) }
     }
@@ -85,16 +88,17 @@ impl Column {
         Self { several, ..self }
     }
 
-    /// Marks the column as minor: a line is kept even if a spreadsheet has destroyed this cell.
+    /// Marks the column as non-essential: if its cell holds a spreadsheet error or a rounded long
+    /// number, only that cell is dropped, not the whole line.
     #[must_use]
     pub const fn minor(self) -> Self {
         Self { is_minor: true, ..self }
     }
 }
 
-/// Normalises a column title for comparison: keeps only its letters and digits, in lower case.
-///
-/// Other words in brackets stay: "Price (USD)" must not match a plain "Price".
+/// Normalises a column title for comparison: removes the bracketed remarks listed in `REMARKS`, and
+/// keeps only letters and digits, in lower case. Any other bracketed text is kept, so that "Price
+/// (USD)" differs from "Price". An overlong title gives an empty string.
 pub(super) fn key(title: &str) -> String {
     if title.len() > TITLE_BYTES_MAX {
         return String::new();

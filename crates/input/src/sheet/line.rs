@@ -26,7 +26,7 @@ struct Span {
 }
 
 impl Line {
-    /// The cell in the column of this name; empty if there is none.
+    /// Returns the cell in the column of this name; empty if there is none.
     pub fn cell(&self, column: &str) -> &str {
         self.filled(column).unwrap_or_default()
     }
@@ -36,29 +36,32 @@ impl Line {
         self.at(self.header.place_of(column)?)
     }
 
-    /// The filled cells of a column that the file may have several times.
+    /// Returns this line's non-empty cells in all columns named `column`, which a file may have
+    /// several times.
     pub fn all(&self, column: &str) -> impl Iterator<Item = &str> {
         let columns = self.header.columns.iter().filter(move |(_, it)| it.name == column);
         columns.filter_map(|(place, _)| self.at(*place))
     }
 
-    /// Whether the cell is merged with the one above, and repeats its value.
+    /// Returns whether the cell is merged with the one above, and repeats its value.
     pub fn is_repeated(&self, column: &str) -> bool {
         let span = self.header.place_of(column).and_then(|place| self.span_at(place));
         span.is_some_and(|span| span.is_repeated)
     }
 
-    /// The cell below this title, in any of its spellings, unless it is empty.
+    /// Returns this line's cell in the column headed `title`, ignoring case and punctuation.
+    /// Returns `None` if there is no such column, or the cell is empty.
     pub fn titled(&self, title: &str) -> Option<&str> {
         self.at(self.header.place_of_title(title)?)
     }
 
-    /// Whether the file has the column of this name.
+    /// Returns whether the file has the column of this name.
     pub fn has(&self, column: &str) -> bool {
         self.header.has(column)
     }
 
-    /// Whether the cell is a workbook's number: its point is the decimal point, in any locale.
+    /// Returns whether the cell in `column` is a numeric cell of a workbook, so that a point in its
+    /// text is always a decimal point.
     pub fn is_number(&self, column: &str) -> bool {
         let span = self.header.place_of(column).and_then(|place| self.span_at(place));
         span.is_some_and(|span| span.is_number)

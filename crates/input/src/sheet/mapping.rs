@@ -32,7 +32,8 @@ pub struct Outline {
     pub fields: Vec<&'static str>,
 }
 
-/// The titles of a row as people refer to them: short, on one line, and `Price #2` for a repeat.
+/// Returns a display label for each title in a header row: shortened, on one line, and numbered
+/// like `Price #2` if it is a repeat.
 pub(super) fn labels(row: &Row<'_>) -> Vec<String> {
     let mut seen = BTreeMap::new();
     let labels = row.cells.iter().map(|cell| {
@@ -43,7 +44,8 @@ pub(super) fn labels(row: &Row<'_>) -> Vec<String> {
     labels.collect()
 }
 
-/// Returns a title as it is quoted in a message.
+/// Prepares a column title for messages: trims it, cuts it to `LABEL_CHARS_MAX` characters, and
+/// replaces control characters with spaces.
 pub(super) fn shown(title: &str) -> String {
     let chars = blank::trim(title).chars().take(LABEL_CHARS_MAX);
     chars.map(|c| if c.is_control() { ' ' } else { c }).collect()

@@ -36,10 +36,10 @@ pub use mapping::{Mapping, Outline};
 pub use panics::is_caught as panic_is_caught;
 pub use table::Table;
 
-/// Reads a file whose columns are those of one of `layouts`. This may take seconds.
+/// Parses a CSV file or .xlsx workbook whose columns match one of `layouts`. This may take seconds.
 ///
-/// A wrong line is one of [`Table::faults`]. If the file cannot be read to its end, the error has
-/// the reason first, and then the wrong lines up to there.
+/// Invalid lines are listed in [`Table::faults`]. If the file cannot be read to its end, the error
+/// has the reason first, and then the invalid lines up to there.
 pub fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
     read_mapped(file, layouts, &Mapping::default(), &mut Outline::default())
 }

@@ -60,7 +60,7 @@ pub(super) fn date(date: &ExcelDateTime) -> (String, Kind) {
     (format!("{day}T{hour:02}:{minute:02}:{second:02}"), Kind::Text)
 }
 
-/// Whether a text is the sign or the code of a currency, such as `€`, `US$` or `KRW`.
+/// Returns whether a text is the sign or the code of a currency, such as `€`, `US$` or `KRW`.
 pub(super) fn is_currency(text: &str) -> bool {
     let is_sign = |c| {
         matches!(c, '$' | '¢'..='¥' | '\u{20a0}'..='\u{20c0}' | '\u{ffe0}'..='\u{ffe6}')
@@ -73,8 +73,9 @@ pub(super) fn is_currency(text: &str) -> bool {
     }
 }
 
-/// Whether a format shows a word that changes what a price means, such as `zł` or `만원`. One that ends
-/// with a comma only shows the value in thousands.
+/// Returns whether `unit`, the literal text of an Excel number format, is a currency such as `zł`
+/// or a multiple such as `만원`. A multiple does not count if the digit `pattern` ends with a comma,
+/// because the format then only displays the value in thousands.
 fn is_unit_of_price(unit: &str, pattern: &str) -> bool {
     if matches!(unit, "만원" | "천원") {
         return !pattern.ends_with(',');
@@ -82,7 +83,7 @@ fn is_unit_of_price(unit: &str, pattern: &str) -> bool {
     !unit.is_empty() && price::read_currency(unit, None).is_ok()
 }
 
-/// A number with at most 15 digits and no exponent: 0.1 + 0.2 is `0.3`.
+/// Formats a number rounded to 15 significant digits, without an exponent: 0.1 + 0.2 gives `0.3`.
 fn decimal(value: f64) -> String {
     let rounded: f64 = format!("{value:.14e}").parse().unwrap_or(value);
     // Adding zero makes -0 positive.

@@ -15,7 +15,8 @@ pub fn is_caught() -> bool {
     CAUGHT.get()
 }
 
-/// Runs `work`, which changes nothing outside itself; `None` if it panics.
+/// Runs `work` and returns its result, or `None` if it panics. `work` must not leave outside state
+/// inconsistent when it panics.
 pub(super) fn caught<T>(work: impl FnOnce() -> T) -> Option<T> {
     let before = CAUGHT.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));

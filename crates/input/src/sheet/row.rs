@@ -49,7 +49,8 @@ impl<'a> Row<'a> {
         Self { number, cells: Vec::new(), width: 0, bytes: 0, broken: None }
     }
 
-    /// Adds the next cell, unless it is blank or exceeds a limit.
+    /// Appends the next cell to the row. A blank cell takes up a column but is not stored. Fails if
+    /// the cell or the row is too long, or there are too many columns.
     pub(super) fn push(&mut self, text: Cow<'a, str>, kind: Kind) -> Result<(), Fault> {
         let place = self.width;
         self.width += 1;
@@ -73,7 +74,7 @@ impl<'a> Row<'a> {
         self.cells.is_empty() && self.broken.is_none()
     }
 
-    /// The cell of a column, if it has content.
+    /// Returns the cell of a column, if it has content.
     pub(super) fn at(&self, place: usize) -> Option<&Cell<'a>> {
         self.cells.get(self.cells.binary_search_by_key(&place, |cell| cell.place).ok()?)
     }

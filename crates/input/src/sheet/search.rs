@@ -50,8 +50,9 @@ struct Claim<'r> {
 }
 
 impl Claim<'_> {
-    /// Returns the tier of a guessed match. `None` if staff have mapped the title, or if it is
-    /// spelled exactly as documented.
+    /// Returns the priority group of the alias by which a title matched its column, where 0 is best
+    /// and includes other spellings of the column's name. Returns `None` if the match is no guess:
+    /// staff mapped the title, or it is exactly the column's name.
     fn tier(&self) -> Option<usize> {
         match self.rank {
             Rank::Mapped => None,
@@ -199,7 +200,8 @@ impl<'l> Search<'l> {
         best
     }
 
-    /// Why no header was found.
+    /// Returns the error for a search that found no header row: the fault that stopped the reading,
+    /// or else one that lists the expected columns.
     pub(super) fn failure(self) -> Fault {
         self.stopped.unwrap_or_else(|| {
             let expected = self.layouts.first().map(names).unwrap_or_default();

@@ -12,7 +12,7 @@ const VALUE_BYTES_MAX: usize = 64;
 /// Shorter cells may be the number of a house or a flat.
 const CODE_BYTES_MIN: usize = 5;
 
-/// The number that a comma seems to have split over two cells, such as `1,000`.
+/// Returns the number that a comma seems to have split over two cells, such as `1,000`.
 ///
 /// `150,100` may be a price and a stock, so something else must be odd: a cell too many
 /// (`has_extra`), zeros in front, or a number where words belong.
@@ -49,10 +49,11 @@ pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> O
     })
 }
 
-/// Whether a stray quote opens a cell that another one closes, some lines later.
+/// Guesses whether two stray quotes have merged several CSV records into one multi-line cell of
+/// `row`.
 ///
-/// Without the two quotes, the first of these lines and a later one would have the same kinds of
-/// values in the same columns. The lines of a description do not.
+/// That is assumed if, without the quotes, the cell's first line and a later one would have the
+/// same kinds of values in the same columns. The lines of a real description do not.
 pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) -> bool {
     let is_long = |text: &str| text.contains('\n') || text.contains('\r');
     let cell = row.cells.iter().find(|cell| cell.kind == Kind::Text && is_long(&cell.text));
@@ -107,7 +108,7 @@ fn is_plain_number(text: &str) -> bool {
     text.starts_with(is_digit) && text.chars().all(|c| is_digit(c) || c == '.' || c == ',')
 }
 
-/// Whether a text is a number, with or without a currency.
+/// Returns whether a text is a number, with or without a currency.
 fn is_amount(text: &str) -> bool {
     let unit =
         text.trim_matches(|c: char| is_digit(c) || c == '.' || c == ',' || c.is_whitespace());
@@ -116,7 +117,7 @@ fn is_amount(text: &str) -> bool {
         && (unit.is_empty() || is_currency(unit))
 }
 
-/// Whether a text may be an id or a tracking number.
+/// Returns whether a text may be an id or a tracking number.
 fn is_code(text: &str) -> bool {
     let text = text.trim();
     (CODE_BYTES_MIN..=VALUE_BYTES_MAX).contains(&text.len())

@@ -37,7 +37,9 @@ pub struct Table {
     pub lost: Vec<Fault>,
 }
 
-/// Reads all rows of a file whose header was found. A workbook has no `separator`.
+/// Builds the table from the `rows` below the header that `fit` describes, and lists invalid rows
+/// as its faults. Fails if the header is unusable, reading stops early, or two columns for the same
+/// field disagree. `separator` is `None` for a workbook.
 pub(super) fn read<'a>(
     fit: Fit,
     rows: impl Iterator<Item = Result<Row<'a>, Fault>>,
@@ -88,7 +90,8 @@ struct Size {
 }
 
 impl Size {
-    /// Counts a row, and returns it unless it exceeds a limit.
+    /// Adds a row to the file's running totals of lines, cells and bytes, and returns the row.
+    /// Fails if a total exceeds its limit.
     fn add<'a>(&mut self, row: Row<'a>, header: &Header) -> Result<Row<'a>, Fault> {
         self.lines += usize::from(row.number > header.number);
         self.cells += row.cells.len();
@@ -141,7 +144,9 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// Returns the first column whose number differs from that under a rival title for the same column.
+/// Returns a fault if two columns that could both supply the same field have different numbers in
+/// this row. Each of `rivals` is a field's name, the position of the chosen column, and that of the
+/// other.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,

@@ -114,7 +114,8 @@ impl<'a, 'f> Rows<'a, 'f> {
         Ok(Self { cells, open: Some(Row::new(1)), count: 0 })
     }
 
-    /// Reads cells until a row with content is complete.
+    /// Continues to read worksheet cells into `row`, and returns the next complete non-empty row,
+    /// or `None` at the end of the sheet. Keeps the start of the following row for the next call.
     fn complete(&mut self, mut row: Row<'a>) -> Result<Option<Row<'a>>, Fault> {
         while let Some((cell, style)) =
             self.cells.next_cell_with_style_id().map_err(|_| damaged())?

@@ -49,7 +49,8 @@ pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
     is_nonsense.then(|| decode(text.as_bytes())).flatten().map(Cow::into_owned)
 }
 
-/// Scores the text: frequent syllables count for Korean, and must outweigh the evidence against it.
+/// Returns whether text decoded as CP949 looks like real Korean: its frequent syllables must at
+/// least balance its rare syllables and foreign characters.
 fn is_plausible(text: &str) -> bool {
     let is_frequent: &[bool] = &IS_FREQUENT;
     let (mut score, mut before) = (0_i64, ' ');

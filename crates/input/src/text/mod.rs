@@ -46,7 +46,8 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// The bytes that append ASCII text to a file in this encoding.
+    /// Encodes ASCII `text` in this encoding without a byte order mark, so that it can be appended
+    /// to a file.
     pub fn encode_ascii(self, text: &str) -> Vec<u8> {
         match wide::FORMS.iter().find(|(encoding, _)| *encoding == self) {
             Some((_, form)) => form.encode_ascii(text),
@@ -104,7 +105,7 @@ pub enum TextError {
 }
 
 impl TextError {
-    /// The line that the message names, counted from 1.
+    /// Returns the number of the line at which decoding failed, counted from 1.
     pub const fn line(self) -> usize {
         match self {
             Self::Binary { line } | Self::Damaged { line, .. } | Self::Uncertain { line } => line,
@@ -112,12 +113,13 @@ impl TextError {
     }
 }
 
-/// The text of a file, without byte order marks at its start and Ctrl-Z at its end. Line ends stay.
+/// Detects a file's encoding and decodes it. Strips leading byte order marks and a trailing Ctrl-Z,
+/// but keeps line ends. Fails on binary, damaged or ambiguous input.
 pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, TextError> {
     detect(bytes).map(|(text, _)| text)
 }
 
-/// The same as [`decode`], with the encoding that was found.
+/// Decodes a file like [`decode`], and returns its text with the detected encoding.
 pub fn detect(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     let (text, encoding) = detect_keeping_utf8(bytes)?;
     let is_marked = bytes.starts_with("\u{feff}".as_bytes());
@@ -157,7 +159,7 @@ pub fn read_file(path: &Path, bytes_max: usize) -> io::Result<String> {
     Ok(text.into_owned())
 }
 
-/// The lines of a text, whether they end in LF, CRLF or CR.
+/// Returns the lines of a text, whether they end in LF, CRLF or CR.
 pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.split_terminator('\n').flat_map(|line| line.trim_end_matches('\r').split('\r'))
 }
@@ -202,7 +204,7 @@ fn narrow(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     }
 }
 
-/// The characters beyond ASCII that the valid parts of the bytes have in UTF-8.
+/// Decodes `bytes` as UTF-8, skipping invalid sequences, and returns only the non-ASCII characters.
 fn valid_utf8(bytes: &[u8]) -> impl Iterator<Item = char> {
     let parts = bytes.utf8_chunks().map(|chunk| chunk.valid()).filter(|part| !part.is_ascii());
     parts.flat_map(str::chars).filter(|c| !c.is_ascii())
@@ -231,7 +233,7 @@ fn without_marks(text: Cow<'_, str>) -> Cow<'_, str> {
     }
 }
 
-/// The line of a byte, counted from 1.
+/// Returns the number of the line that contains byte offset `at`, counted from 1.
 fn line_at(bytes: &[u8], at: usize) -> usize {
     let ends_line = |index: &usize| match bytes.get(*index) {
         Some(b'\r') => bytes.get(index + 1) != Some(&b'\n'),

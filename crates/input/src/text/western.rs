@@ -104,7 +104,9 @@ fn are_symbols_in_place(word: &str) -> bool {
     })
 }
 
-/// Whether a symbol is usual between a character and the rest of its word.
+/// Returns whether the non-ASCII `symbol` is plausible in Western European text after the character
+/// `before` and ahead of `rest`, the remainder of its word. An implausible one, such as `£` between
+/// letters, suggests that the file is not Windows-1252.
 fn fits(before: char, symbol: char, rest: &str) -> bool {
     let after = rest.chars().next().unwrap_or(' ');
     let is_punctuation = |c| PUNCTUATION.contains(c);

@@ -27,9 +27,9 @@ impl Form {
         self.units(bytes).next() == Some(0xfeff)
     }
 
-    /// Whether the file begins like text in this form. The separators, digits and line ends of any
-    /// language are ASCII, so such units must outnumber those that point to another form: ASCII in the
-    /// other byte order, and two ASCII bytes.
+    /// Guesses from a file's first code units whether it is in this form of UTF-16 or UTF-32.
+    /// Separators, digits and line ends are ASCII in any language, so ASCII units must outnumber
+    /// those that suggest the other byte order or a single-byte encoding.
     pub(super) fn is_likely(self, bytes: &[u8]) -> bool {
         let is_text = |unit: u32| matches!(unit, 0x09 | 0x0a | 0x0d | 0x1a | 0x20..=0x7e);
         let (mut all, mut ascii, mut against) = (0_usize, 0, 0);
@@ -47,7 +47,8 @@ impl Form {
         ascii > against && ascii * 8 >= all
     }
 
-    /// The text, or the line of the first unit that is invalid or cut off.
+    /// Decodes `bytes` in this form of UTF-16 or UTF-32. The error is the line number of the first
+    /// code unit that is invalid or cut off.
     pub(super) fn decode(self, bytes: &[u8]) -> Result<String, usize> {
         // Large enough never to reallocate, so that no copy of a secret stays behind.
         let mut text = Zeroizing::new(String::with_capacity(bytes.len() / 2 * 3));

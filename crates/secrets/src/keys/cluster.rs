@@ -45,7 +45,7 @@ impl<K> KeySet<K> {
         std::iter::once(&self.active).chain(&self.others)
     }
 
-    /// The key with this number.
+    /// Returns the key with this number.
     pub fn get(&self, number: u32) -> Option<&K> {
         self.all().find(|(known, _)| *known == number).map(|(_, key)| key)
     }

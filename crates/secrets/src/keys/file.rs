@@ -34,8 +34,9 @@ fn require_private(path: &Path) -> Result<(), KeyError> {
     Ok(())
 }
 
-/// Whether others than the process may have access to a file. Kubernetes mounts secrets with mode
-/// 0440, owned by root and a group of the process.
+/// Returns whether a file's `mode` gives its group or others any access. Group read access is
+/// tolerated if `owner` is root, because Kubernetes mounts secrets with mode 0440, owned by root
+/// and a group of the process.
 #[cfg(unix)]
 pub(super) const fn is_exposed(mode: u32, owner: u32) -> bool {
     let allowed = if owner == 0 { 0o740 } else { 0o700 };

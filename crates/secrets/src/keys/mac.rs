@@ -19,7 +19,7 @@ pub fn feed(mac: &mut Mac, part: &[u8]) {
     mac.update(part);
 }
 
-/// Derives the key for one purpose.
+/// Derives a subkey from `master` with HKDF-SHA256, for the purpose that `label` names.
 pub(crate) fn derive(master: &[u8; 32], label: &str) -> [u8; 32] {
     let mut key = [0; 32];
     let expanded =

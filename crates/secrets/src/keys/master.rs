@@ -62,14 +62,16 @@ impl MasterKey {
         Ok(Self { versions: BTreeMap::from([(1, random_key()?)]), newest: 1 })
     }
 
-    /// Generates the next unused version, and returns its number and its lines for the key file.
-    /// The `# used:` line stays when the version is removed.
+    /// Generates a random master key with the next unused version number, without adding it to
+    /// `self`. Returns the number and two lines for the key file: a `# used:` marker, which keeps
+    /// the number from being reused after the key is removed, and the key.
     pub fn next_lines(&self) -> Result<(u32, String), KeyError> {
         let next = self.newest.checked_add(1).ok_or(KeyError::Numbers)?;
         Ok((next, format!("{USED} {next}\n{}", line(next, &random_key()?))))
     }
 
-    /// The key with one of its versions only; `None` if it does not have it.
+    /// Returns a copy of the master key that has only `version`, or `None` if it lacks that
+    /// version.
     #[must_use]
     pub fn only(&self, version: u32) -> Option<Self> {
         let key = self.versions.get(&version)?;
@@ -83,7 +85,7 @@ impl MasterKey {
         PeerKeys::new(&self.versions.iter().map(secret).collect())
     }
 
-    /// The text of a key file, as [`MasterKey::parse`] reads it.
+    /// Returns the text of a key file, as [`MasterKey::parse`] reads it.
     pub fn to_file_text(&self) -> String {
         let mut text = String::from(
             "# Master key of firstcome: version:base64. The active version signs, all verify.\n",
@@ -98,7 +100,7 @@ impl MasterKey {
     }
 }
 
-/// 32 bytes from the operating system.
+/// Generates a 32-byte key from the operating system's random number generator.
 pub fn random_key() -> Result<[u8; 32], KeyError> {
     let mut key = [0; 32];
     rand::rngs::SysRng.try_fill_bytes(&mut key).map_err(|_| KeyError::Random)?;

@@ -92,7 +92,8 @@ impl Keys {
         self.ring.read().clone()
     }
 
-    /// Stores the keyring, unless another request has already stored this one or a newer one.
+    /// Replaces the keyring in memory with `ring`, unless the same or a newer version is already
+    /// loaded.
     pub fn follow(&self, ring: LoadedKeyring) {
         let mut followed = self.ring.write();
         if followed.as_ref().is_none_or(|last| last.row.version < ring.row.version) {
@@ -100,7 +101,8 @@ impl Keys {
         }
     }
 
-    /// Whether tokens of a version are no longer accepted.
+    /// Returns whether the keyring has retired this master key version, so that its tokens are no
+    /// longer accepted. Returns `false` until the keyring is loaded.
     pub fn is_retired(&self, number: u32) -> bool {
         self.ring.read().as_ref().is_some_and(|ring| ring.retired.contains(&number))
     }
@@ -121,8 +123,8 @@ impl Keys {
         self.versions.iter().find(|version| version.number == number)
     }
 
-    /// A keyed hash for the fingerprints of requests, the same on all nodes; `None` before the
-    /// keyring is known.
+    /// Returns a fresh HMAC for fingerprinting requests, with the same key on all nodes. Returns
+    /// `None` until the keyring is loaded.
     pub fn fingerprint(&self) -> Option<Mac> {
         self.ring.read().as_ref().map(|ring| ring.own.fingerprint.clone())
     }

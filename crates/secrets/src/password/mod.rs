@@ -19,8 +19,9 @@ const CHARS_MAX: usize = 128;
 /// Sorted by byte, in lower case, one per line. `NOTICE` names its source.
 const COMMON: &str = include_str!("common.txt");
 
-/// Checks that a text may become someone's password. `context` are words that someone would guess:
-/// what is before the `@` of the address, the name of the shop.
+/// Validates a new password: it must have 8 to 128 characters, and not be common. `context` lists
+/// further words that an attacker would guess, such as the shop's name and the local part of the
+/// e-mail address.
 pub fn check(password: &str, context: &[&str]) -> Result<(), Invalid> {
     let chars = password.chars().count();
     if chars < CHARS_MIN {

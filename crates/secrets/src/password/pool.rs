@@ -71,7 +71,8 @@ pub struct PasswordPool {
 }
 
 impl Default for PasswordPool {
-    /// A pool for half of the cores of this machine.
+    /// Creates a pool that hashes as many passwords at once as half of this machine's cores, and at
+    /// least one.
     fn default() -> Self {
         let cores = thread::available_parallelism().map_or(1, usize::from);
         Self::with_slots((cores / 2).max(1))
@@ -101,7 +102,8 @@ impl PasswordPool {
         registry.register("password_hashes", help, ConstGauge::new(taken));
     }
 
-    /// A PHC string of a password, with a new salt.
+    /// Hashes a password with a new salt on a worker thread, and returns the hash as a PHC string.
+    /// Fails if the pool is overloaded.
     pub async fn hash(
         &self,
         password: impl AsRef<str> + Send + 'static,
@@ -121,8 +123,9 @@ impl PasswordPool {
             .map_err(|bad| internal(&bad))
     }
 
-    /// Runs blocking work once there is a slot. The slot is free when the work has ended, even if
-    /// nobody waits for its result any more.
+    /// Waits for a free hashing slot, runs `work` on a new low-priority thread, and returns its
+    /// result. Fails if the pool is overloaded. The slot stays taken until `work` ends, even if the
+    /// caller stops waiting.
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
