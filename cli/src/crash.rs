@@ -3,8 +3,9 @@
 use firstcome_terminal::exit::{Exit, leave};
 use firstcome_terminal::output;
 
-/// Makes a panic on any thread end the process. A node that lost one of its tasks must not keep
-/// running.
+/// Installs a panic hook that logs a panic on any thread and ends the process, because a node that
+/// lost a task must not keep running. Panics that the storage, spreadsheet or picture code catches
+/// are exempt.
 pub(crate) fn exit_on_panic() {
     std::panic::set_hook(Box::new(|panic| {
         if firstcome_storage::panic_is_caught() {

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// The bytes of a file. One above the limit is refused, and no more than the limit is read.
+/// Reads a whole file. Fails if it is larger than `bytes_max`, without reading the rest.
 pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     let cannot = || format!("cannot read {}", path.display());
     let file = File::open(path).with_context(cannot)?;
@@ -26,7 +26,8 @@ pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     if bytes.len() > bytes_max { too_large("is too large".to_owned()) } else { Ok(bytes) }
 }
 
-/// The text of a file, in whichever encoding an editor has saved it.
+/// Reads a text file, detecting its encoding. Fails if it is larger than `bytes_max` or is not
+/// text.
 pub(crate) fn read_text(path: &Path, bytes_max: usize) -> anyhow::Result<String> {
     let bytes = read(path, bytes_max)?;
     let text = firstcome_input::text::decode(&bytes).map_err(|why| {

@@ -33,7 +33,7 @@ use firstcome_terminal::output;
 
 use crate::command::Cli;
 
-/// All commands with their arguments.
+/// Returns the clap definition of all commands and their arguments.
 pub fn command_line() -> clap::Command {
     Cli::command()
 }

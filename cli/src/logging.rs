@@ -17,7 +17,8 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-/// Starts logging. Fails if the level is not valid.
+/// Installs the global logger, which writes to stderr as text or, with `json`, as JSON. `node` is
+/// this node's name. Fails if `level` is not a valid log level.
 pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError> {
     // openraft logs its whole state at every step, so it logs one level below ours. Its warnings
     // repeat for each attempt to reach a member that is down, which we report ourselves.

@@ -106,7 +106,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Asks for a code on the terminal.
+/// Prompts for a second-factor code. Fails if standard input is not a terminal.
 pub(super) fn ask_code() -> anyhow::Result<String> {
     if !std::io::stdin().is_terminal() {
         return Err(ExitError::new(Exit::Usage, "no code: pass --code").into());

@@ -128,7 +128,7 @@ impl NodeArgs {
         Ok(())
     }
 
-    /// Fails if the settings file has no node with this name.
+    /// Fails if `--config` was given and its `cluster.nodes` does not list this node's name.
     pub(super) fn check(&self, config: &Config) -> Result<(), ExitError> {
         if self.config.is_some() { check_name(config) } else { Ok(()) }
     }
@@ -250,7 +250,7 @@ fn configure(args: &Args) -> anyhow::Result<Config> {
     Ok(config)
 }
 
-/// Fails if the settings file has no node with this name.
+/// Fails if `cluster.nodes` does not list this node's name.
 fn check_name(config: &Config) -> Result<(), ExitError> {
     let settings = &config.settings;
     if settings.own_entry().is_some() {
@@ -270,7 +270,7 @@ fn check_name(config: &Config) -> Result<(), ExitError> {
     }))
 }
 
-/// Prints the settings.
+/// Prints each setting with its value and origin, as a table or, with `json`, as JSON.
 fn print(config: &Config, json: bool) {
     let shown = config.show();
     if json {

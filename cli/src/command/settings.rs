@@ -55,8 +55,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Parses a change such as `pay_within_seconds=600`. Which names and values there are is up to the
-/// API.
+/// Parses a change such as `pay_within_seconds=600` into the setting's name and JSON value. The API
+/// checks whether the setting exists and accepts the value.
 fn parse_change(text: &str) -> Result<(String, Value), String> {
     let wrong = || {
         format!(

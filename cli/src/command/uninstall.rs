@@ -119,8 +119,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns the paths that are kept unless `--purge` is given. Backups on another disk or in another
-/// directory are not included, because they may belong to other hosts too.
+/// Returns the existing data, backup and key paths, which are kept unless `--purge` is given.
+/// Backups on another disk or in another directory are not included, because they may belong to
+/// other hosts too.
 fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
     let own_data =
@@ -199,7 +200,8 @@ fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
     paths.into_iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Removes the node from the cluster, and waits until it has recorded that in its data directory.
+/// Drains this host's node, removes it from the cluster, and waits until it has recorded that in
+/// its data directory. If the removal fails, tries to undo the drain.
 async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> anyhow::Result<()> {
     let own = shop.members.iter().find(|it| it.name == shop.node);
     let id = &own.context("the node is not among the members of its cluster")?.id.to_string();
@@ -236,8 +238,9 @@ async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> any
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Stops and removes the systemd service and, unless a package owns it, its user. That user's
-/// `kept` files go to root. Does nothing for an installation with `--dir`.
+/// Stops and removes the systemd service, the program saved for rollbacks and, unless a package
+/// owns it, the service's user. Root becomes the owner of a removed user's `kept` files. Does
+/// nothing for an installation with `--dir`.
 fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> anyhow::Result<()> {
     if !paths.is_system {
         return Ok(());
@@ -267,7 +270,8 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
     Ok(())
 }
 
-/// Removes `cluster.toml`, and the secrets beside it that it names.
+/// Deletes `cluster.toml`, the secret files beside it that it names, and the marker files for
+/// forming, joining and restoring a cluster. The master key is kept.
 fn remove_settings(paths: &InstallPaths, config: &Config) -> anyhow::Result<()> {
     let named = config.files().into_iter().map(|(_, path)| PathBuf::from(path));
     let beside = named.filter(|it| it.parent() == Some(paths.dir()) && *it != paths.key_file());
@@ -277,7 +281,7 @@ fn remove_settings(paths: &InstallPaths, config: &Config) -> anyhow::Result<()> 
     beside.chain(markers).chain([paths.settings_file()]).try_for_each(|it| remove(&it))
 }
 
-/// Removes a file or a directory, if it exists. Of a mount point, only the content can go.
+/// Deletes a file, or a directory with its contents, if it exists. A mount point is only emptied.
 fn remove(path: &Path) -> anyhow::Result<()> {
     let removed = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
     match removed {

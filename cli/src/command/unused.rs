@@ -20,7 +20,7 @@ const CERTIFICATES: [Flag; 3] = [("ca", "--ca"), ("cert", "--cert"), ("cert_key"
 const REMOTE: [Flag; 6] =
     [("url", "--url"), ("timeout", "--timeout"), TOKEN, KEY_FILE, SUBJECT, AS_ROLE];
 
-/// A warning for each flag on the command line that does nothing.
+/// Returns a warning for each flag on the command line that does nothing.
 pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
     let (mut words, mut verb) = (Vec::new(), matches);
     while let Some((word, inner)) = verb.subcommand() {

@@ -135,7 +135,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// How many are ahead: "1000+" beyond what is counted, and "at most 12" after a draw.
+/// Formats the number of waitlist entries ahead of `entry`. An inexact number is shown as "1000+"
+/// if counting stopped there, and otherwise as a bound such as "at most 12".
 fn ahead(entry: &WaitlistEntryBody) -> String {
     match entry.position {
         Some(POSITION_MAX) if !entry.position_exact && entry.draw.is_none() => {

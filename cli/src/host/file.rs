@@ -15,8 +15,9 @@ pub(crate) struct Replacement {
 }
 
 impl Replacement {
-    /// Writes the content to a temporary file in the same directory. A full disk makes this step fail, and
-    /// never `commit`.
+    /// Writes `content` to a temporary file beside `file`, for `commit` to rename, so that a full
+    /// disk is noticed before anything is replaced. Deletes the temporary files of earlier
+    /// attempts. `owner` is the user and group id to set, if any.
     pub(crate) fn prepare(
         file: &Path,
         mut content: impl Read,
@@ -48,7 +49,8 @@ impl Replacement {
     }
 }
 
-/// Deletes the temporary files that a killed command has left in this directory.
+/// Deletes the files in `dir` whose names start with `prefix`: the temporary files of a killed
+/// command.
 fn remove_leftovers(dir: &Path, prefix: &str) -> io::Result<()> {
     fs::read_dir(dir)?
         .flatten()
@@ -56,7 +58,8 @@ fn remove_leftovers(dir: &Path, prefix: &str) -> io::Result<()> {
         .try_for_each(|it| fs::remove_file(it.path()))
 }
 
-/// Replaces a file with this text.
+/// Atomically creates or replaces `file` with `text` and the permissions `mode`. `owner` is the
+/// user and group id to set, if any.
 pub(crate) fn replace(
     file: &Path,
     text: &str,

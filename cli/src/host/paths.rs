@@ -71,8 +71,8 @@ impl InstallPaths {
         }
     }
 
-    /// Takes a lock that blocks any other `upgrade install` or `uninstall` until the returned file is
-    /// dropped.
+    /// Takes the host's lock for `upgrade install` and `uninstall`, which is held until the
+    /// returned file is dropped. Fails at once if another command holds it.
     pub(crate) fn lock(&self) -> anyhow::Result<File> {
         let lock =
             File::open(&self.dir).with_context(|| format!("cannot open {}", self.dir.display()))?;
@@ -181,7 +181,8 @@ impl InstallPaths {
         Path::new(dir).join("node.json").exists().then(|| (name.to_owned(), dir.into()))
     }
 
-    /// Writes the master key and the files that the settings name.
+    /// Writes the master key and the files that the settings name, readable only by their owner. A
+    /// different existing master key is first renamed, with a warning.
     pub(crate) fn write_files(
         &self,
         settings: &SettingsFile,
@@ -209,7 +210,7 @@ impl InstallPaths {
 
     /// Installs a host: its key, directories and settings, and on a system-wide installation the
     /// user, program and unit. `permit` is the marker file to create, which lets the node form or
-    /// join a cluster; a restored node needs none.
+    /// join a cluster; a restored node needs none. A removed node's data directory is moved aside.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
@@ -267,7 +268,8 @@ impl InstallPaths {
         replace(file, text, 0o600, self.owner().ok().flatten())
     }
 
-    /// Gives a file, or a directory and everything in it, to the node's user.
+    /// Makes the service's user the owner of a file, or of a directory and everything in it. Does
+    /// nothing for an installation with `--dir`.
     pub(crate) fn hand_over(&self, dir: &Path) -> anyhow::Result<()> {
         if self.is_system {
             unit::run("chown", &["-R", &format!("{USER}:{USER}"), &dir.to_string_lossy()])?;

@@ -23,7 +23,8 @@ pub(crate) fn is_packaged(path: &str) -> bool {
         || unit::run("rpm", &["--query", "--file", path]).is_ok()
 }
 
-/// Returns the path from which a new service runs this program.
+/// Returns the program path for a new systemd unit: this program's own path if a package owns it,
+/// and otherwise the standard install path.
 pub(crate) fn service_path() -> anyhow::Result<String> {
     let own = template::program()?;
     Ok(if is_packaged(&own) { own } else { PATH.to_owned() })
@@ -50,7 +51,8 @@ pub(crate) fn prepare_copy(
     Replacement::prepare(to, source, 0o755, None).map(Some)
 }
 
-/// Copies a program, unless it is there already.
+/// Atomically replaces `to` with an executable copy of `from`, unless it is already an identical
+/// copy.
 pub(crate) fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> anyhow::Result<()> {
     prepare_copy(from, to)?.map_or(Ok(()), Replacement::commit)
 }

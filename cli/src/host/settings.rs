@@ -137,7 +137,7 @@ impl SettingsFile {
         }
     }
 
-    /// Keeps only the settings with these keys, and their files.
+    /// Keeps only the settings whose keys satisfy `is_kept`, and the files that they name.
     pub(crate) fn retain(&mut self, is_kept: impl Fn(&str) -> bool) {
         self.values.retain(|key, _| is_kept(key));
         self.files.retain(|name, _| is_kept(&format!("{name}_file")));
@@ -148,7 +148,8 @@ impl SettingsFile {
         Some(self.values.get(key)?.trim_matches('"'))
     }
 
-    /// Turns on scheduled backups in `dir`, unless the settings choose another place.
+    /// Adds default backup settings, without overriding existing ones: the retention period and,
+    /// unless an S3 bucket is set, `dir` as the directory for scheduled backups.
     pub(crate) fn with_backups(self, dir: &str) -> Self {
         let mut usual = Self::default();
         if self.get("backup.s3.url").is_none_or(str::is_empty) {

@@ -25,8 +25,8 @@ pub(crate) struct Token {
 }
 
 impl Token {
-    /// Invites one host, and returns its token with the invitation. The cluster learns only
-    /// the public key that the secret gives.
+    /// Creates an invitation for one host to join the cluster, and returns the join token and the
+    /// invitation. The cluster receives only a public key derived from the token's random secret.
     pub(crate) async fn invite(
         client: &Client,
         master: &MasterKey,

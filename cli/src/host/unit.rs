@@ -116,8 +116,8 @@ fn property(name: &str, key: &str) -> Option<String> {
     run("systemctl", &["show", "--value", "--property", key, &format!("firstcome@{name}")]).ok()
 }
 
-/// Returns the program of the node's process, if it runs. The path works even if that file was
-/// replaced.
+/// Returns the `/proc/PID/exe` path of the node's process, or `None` if it is not running. The path
+/// works even if the program file was replaced.
 pub(crate) fn running_program(name: &str) -> Option<PathBuf> {
     Some(PathBuf::from(format!("/proc/{}/exe", property(name, "MainPID")?)))
         .filter(|it| it.exists())
@@ -128,7 +128,8 @@ pub(crate) fn exit_code(name: &str) -> Option<i32> {
     property(name, "ExecMainStatus")?.parse().ok()
 }
 
-/// Returns the end of the node's log if it has stopped for good, or systemd keeps restarting it.
+/// Returns the last lines of the node's log if its systemd service has failed or awaits an
+/// automatic restart, and otherwise `None`.
 pub(crate) fn failure(name: &str) -> Option<String> {
     let unit = format!("firstcome@{name}");
     let state = property(name, "SubState")?;
@@ -137,7 +138,8 @@ pub(crate) fn failure(name: &str) -> Option<String> {
         .then(|| run("journalctl", &["-u", &unit, "-n", "6", "-o", "cat"]).unwrap_or_default())
 }
 
-/// Runs a program of the system, and returns its output.
+/// Runs a system program, and returns its trimmed standard output. Fails if it exits
+/// unsuccessfully.
 pub(crate) fn run(program: &str, arguments: &[&str]) -> anyhow::Result<String> {
     let path = format!("{}:/usr/sbin:/sbin", std::env::var("PATH").unwrap_or_default());
     let ran = Command::new(program).args(arguments).env("PATH", path).output();

@@ -11,7 +11,8 @@ use firstcome_terminal::output;
 
 use crate::version::VERSION;
 
-/// Logs the version, addresses and changed settings, so that the log alone explains the node.
+/// Logs the version, addresses and changed settings, so that the log alone explains the node. Warns
+/// if this node's zone holds a majority of the nodes.
 pub(super) fn announce(
     config: &Config,
     api: SocketAddr,

@@ -138,7 +138,8 @@ fn local(address: SocketAddr) -> Option<SocketAddr> {
     }
 }
 
-/// Binds a port of the REST API. Fails with exit code 75 if it is in use, or its address has gone.
+/// Opens a TCP listener on `wanted`. Fails with exit code 75 (temporary) if the port is in use or
+/// the address is unavailable. Errors name `key` as the setting to change.
 pub(super) fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListener> {
     firstcome_raft::bind(wanted, BACKLOG).map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => {
@@ -166,7 +167,8 @@ pub(super) struct Server {
 }
 
 impl Server {
-    /// Runs a server that stops when the future that it is given resolves.
+    /// Spawns `serve` as a task, and returns its handle. `serve` receives a future that resolves
+    /// when the server should shut down.
     pub(super) fn spawn<F>(
         serve: impl FnOnce(Pin<Box<dyn Future<Output = ()> + Send>>) -> F,
     ) -> Self

@@ -7,7 +7,8 @@ use firstcome_secrets::keys::MasterKey;
 use firstcome_terminal::credentials;
 use firstcome_terminal::exit::ExitError;
 
-/// The master key of `node.master_key_file`, or else that of the environment.
+/// Loads the master key from `node.master_key_file`, or else from the environment. Returns `None`
+/// if neither is set.
 pub(super) fn configured_key(config: &Config) -> Result<Option<MasterKey>, ExitError> {
     match config.settings.master_key_file() {
         Some(file) => credentials::load(file).map(Some),
@@ -15,7 +16,8 @@ pub(super) fn configured_key(config: &Config) -> Result<Option<MasterKey>, ExitE
     }
 }
 
-/// The configured key. A cluster of several nodes cannot start without one.
+/// Loads the configured master key. If there is none, returns `None` for a single node, and fails
+/// for a cluster of several nodes, which must share a key.
 pub(super) fn shared_key(config: &Config) -> Result<Option<MasterKey>, ExitError> {
     let key = configured_key(config)?;
     if key.is_none() && config.settings.nodes.len() > 1 {
@@ -27,7 +29,8 @@ pub(super) fn shared_key(config: &Config) -> Result<Option<MasterKey>, ExitError
     Ok(key)
 }
 
-/// The key of a development node: generated on first use, in its data directory.
+/// Loads `master.key` from a development node's data directory, generating the file on first use.
+/// Logs a warning that the key is only for development.
 pub(super) fn development_key(data_dir: &Path) -> anyhow::Result<MasterKey> {
     let file = data_dir.join("master.key");
     if !file.exists() {

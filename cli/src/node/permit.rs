@@ -32,12 +32,13 @@ fn beside(data_dir: &Path, ending: &str) -> PathBuf {
     path.into()
 }
 
-/// Returns whether the node may form a cluster, or join one.
+/// Returns whether a marker file permits the node to form or to join a cluster.
 fn is_any(data_dir: &Path) -> bool {
     exists(data_dir) || to_join(data_dir).exists()
 }
 
-/// Returns whether a node has data in this directory, or is about to get some.
+/// Returns whether this directory has a node's data, or a marker file beside it permits forming or
+/// joining a cluster.
 pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(is_any(data_dir) || !DataDir::is_vacant(data_dir)?)
 }
@@ -52,7 +53,8 @@ pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
     drop(fs::remove_file(to_join(&data_dir)));
 }
 
-/// Returns whether the node may form a cluster. If it has no data either, logs what to do.
+/// Returns whether a marker file permits the node to form a cluster. If the node has neither that
+/// file nor data, logs a warning with advice.
 pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
     let (permit, is_granted) = (path(data_dir), exists(data_dir));
     if !is_granted && DataDir::is_vacant(data_dir)? {

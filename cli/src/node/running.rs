@@ -39,7 +39,9 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Serves until a signal arrives or a part fails.
+    /// Serves until a stop signal arrives, then drains requests and shuts the node down. A second
+    /// signal skips the waiting. Exits the process if the node or its keyring fails, and returns an
+    /// error if a worker or the REST server ends.
     pub(super) async fn until_stopped(
         self,
         settings: &Settings,

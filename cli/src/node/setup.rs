@@ -60,7 +60,7 @@ fn with_causes(error: impl Into<anyhow::Error>) -> String {
     format!("{:#}", error.into())
 }
 
-/// The options of the REST API.
+/// Builds the options of the REST API from the launch flags, the settings and the shared services.
 pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) -> ApiOptions {
     let settings = &config.settings;
     ApiOptions {
@@ -94,7 +94,9 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
     }
 }
 
-/// The options of the Raft node.
+/// Builds the options of the Raft node from the launch flags and the settings. A node that is not
+/// in `cluster.nodes` is set to form its own cluster. `shared_key` authenticates peers, if the
+/// settings allow that.
 pub(super) fn raft_options(
     launch: Launch,
     config: &Config,

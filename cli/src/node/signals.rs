@@ -31,7 +31,8 @@ impl Signals {
     }
 }
 
-/// Exits the process when stdin is closed: the parent process holds it open while it lives.
+/// Blocks until stdin is closed, then exits the process. The parent process holds stdin open while
+/// it lives.
 pub(super) fn exit_with_parent() {
     let mut nothing = [0_u8; 64];
     while matches!(io::stdin().read(&mut nothing), Ok(1..)) {}

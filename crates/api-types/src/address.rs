@@ -47,7 +47,7 @@ pub struct AddressBody {
 }
 
 impl AddressBody {
-    /// The address alone, as an order shows it.
+    /// Copies the delivery fields of this saved address, without its id and other metadata.
     pub fn to_delivery_address(&self) -> DeliveryAddress {
         DeliveryAddress {
             label: self.label.clone(),
@@ -127,8 +127,8 @@ pub struct DeliveryAddress {
 }
 
 impl DeliveryAddress {
-    /// The lines of a parcel's label, in the order of the address's country. They include the
-    /// recipient, but not the phone number. Without `country_name`, no line names the country.
+    /// Returns the lines of a parcel's label, in the order of the address's country. They include
+    /// the recipient, but not the phone number. Without `country_name`, no line names the country.
     pub fn lines(&self, country_name: Option<&str>) -> Vec<String> {
         let country = self.country.as_deref().and_then(|code| code.parse().ok());
         let lines = country.map_or(USUAL_LAYOUT, Country::layout).split('|').map(|layout| {

@@ -19,7 +19,8 @@ macro_rules! codes {
             /// Every code that this build can respond with, in the order of the table.
             pub const ALL: &[Self] = &[$(Self::$name),*];
 
-            /// The code on the wire, its status, and whether it is retryable.
+            /// Returns the error code's name in the API, its HTTP status, and whether it is
+            /// retryable.
             const fn row(self) -> (&'static str, u16, bool) {
                 match self {
                     $(Self::$name => ($code, $status, codes!(@ $retry)),)*
@@ -168,22 +169,22 @@ codes! {
 }
 
 impl Code {
-    /// The code as clients see it.
+    /// Returns the error code's name in the API.
     pub const fn as_str(self) -> &'static str {
         self.row().0
     }
 
-    /// The HTTP status.
+    /// Returns the HTTP status.
     pub const fn status(self) -> u16 {
         self.row().1
     }
 
-    /// Whether repeating the request can help.
+    /// Returns whether repeating the request can help.
     pub const fn is_retryable(self) -> bool {
         self.row().2
     }
 
-    /// Its position in [`Code::ALL`].
+    /// Returns this code's position in [`Code::ALL`].
     pub const fn index(self) -> usize {
         self as usize
     }

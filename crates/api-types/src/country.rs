@@ -78,7 +78,7 @@ pub struct Country(&'static str);
 pub struct InvalidCountry;
 
 impl Country {
-    /// Every country, sorted by code.
+    /// Returns every country, sorted by code.
     pub fn all() -> impl Iterator<Item = Self> {
         CODES.into_iter().map(Self)
     }
@@ -94,12 +94,12 @@ impl Country {
         self.is_in(WITH_POSTCODE)
     }
 
-    /// Whether a form should require a state, province or the like.
+    /// Returns whether a form should require a state, province or the like.
     pub fn requires_region(self) -> bool {
         self.is_in(WITH_REGION)
     }
 
-    /// Whether a form should require a city.
+    /// Returns whether a form should require a city.
     pub fn requires_city(self) -> bool {
         !self.is_in(WITHOUT_CITY)
     }

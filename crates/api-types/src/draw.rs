@@ -159,8 +159,8 @@ pub struct EntryDrawBody {
 }
 
 impl EntryDrawBody {
-    /// Builds a draw entry's receipt from its lot, its leaf hash and the cluster's signature. The
-    /// place and the Merkle path are left unset.
+    /// Builds a draw entry's receipt from its index and salt (`lot`), its leaf hash and the
+    /// cluster's signature. The place and the Merkle path are left unset.
     pub fn of(lot: Lot, leaf: [u8; 32], signature: &[u8]) -> Self {
         let (leaf, salt) = (hex::encode(leaf), hex::encode(lot.salt));
         Self {

@@ -41,7 +41,7 @@ pub struct EventBody {
 }
 
 impl EventBody {
-    /// Whether it is about this order or its payment.
+    /// Returns whether the event is about the order with this id, or about its payment.
     pub fn is_about(&self, order: &str) -> bool {
         self.data["order_id"] == order
     }
@@ -98,7 +98,8 @@ fn order_of(fact: &Event) -> Option<OrderId> {
 pub const POSITION_FORMAT: &str =
     "must be the id of an event, or REVISION:OFFSET, such as 918273:0";
 
-/// Reads a position: the id of an event, or `REVISION:OFFSET`. A bare revision is after all of its events.
+/// Parses a position in the event log: an event's id, `REVISION:OFFSET`, or a bare revision, which
+/// means after all of its events. Returns `None` for any other text.
 pub fn event_position(text: &str) -> Option<EventPosition> {
     if let Ok(id) = text.parse() {
         return EventPosition::of_id(id);

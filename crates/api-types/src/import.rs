@@ -116,7 +116,8 @@ pub struct ImportNote {
 }
 
 impl ImportNote {
-    /// Its lines as ranges, such as `2-5, 9`. Past 20 ranges, `…` stands for the rest.
+    /// Formats the note's line numbers as ranges, such as `2-5, 9`. Past 20 ranges, an ellipsis
+    /// stands for the rest.
     pub fn line_ranges(&self) -> String {
         let mut runs = self.lines.chunk_by(|line, next| line + 1 == *next);
         let ranges = runs.by_ref().take(20).map(|run| match run {

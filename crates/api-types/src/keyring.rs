@@ -80,7 +80,8 @@ pub struct MasterVersionBody {
 }
 
 impl KeyringBody {
-    /// Shows the keyring, with the number of users for each version if they were counted.
+    /// Builds the API representation of the keyring. `users` holds the number of users for each
+    /// master key version, if they were counted.
     pub fn of(keyring: &Keyring, users: &BTreeMap<u32, u64>) -> Self {
         let versions = keyring.versions.iter().map(|version| MasterVersionBody {
             object: "master_key_version".into(),

@@ -26,7 +26,7 @@ impl MoneyBody {
         Self { amount, currency: currency.as_str().to_owned() }
     }
 
-    /// The currency's number of decimals; 0 for one that this release does not know.
+    /// Returns the currency's number of decimals; 0 for one that this release does not know.
     pub fn exponent(&self) -> u8 {
         currencies().find(|(code, _)| *code == self.currency).map_or(0, |(_, exponent)| exponent)
     }

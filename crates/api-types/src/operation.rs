@@ -35,7 +35,7 @@ pub enum Verb {
 }
 
 impl Verb {
-    /// The method on the wire.
+    /// Returns the name of the HTTP method, such as `GET`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Get => "GET",
@@ -70,7 +70,8 @@ pub struct SchemaOf {
     pub nested: fn(&mut Vec<(String, RefOr<Schema>)>),
 }
 
-/// The schema of a type.
+/// Returns the functions that produce the name and the API schema of `T`, and the schemas that it
+/// refers to.
 pub const fn schema_of<T: ToSchema>() -> SchemaOf {
     SchemaOf { name: T::name, schema: <T as PartialSchema>::schema, nested: T::schemas }
 }
@@ -141,8 +142,9 @@ pub struct Call {
 }
 
 impl Operation {
-    /// Returns a feature that `level` lacks, and that the operation or one of the fields in use
-    /// needs.
+    /// Returns the first feature that a request needs and the feature level `level` lacks, or
+    /// `None` if it lacks none. `is_used` says whether the request uses the field with a given
+    /// name.
     pub fn missing_feature(&self, level: Level, is_used: impl Fn(&str) -> bool) -> Option<Feature> {
         let is_needed = |fields: &[&str]| fields.is_empty() || fields.iter().any(|it| is_used(it));
         self.features.iter().find(|it| !level.has(it.0) && is_needed(it.1)).map(|it| it.0)
@@ -154,8 +156,9 @@ impl Operation {
         self.verb != Verb::Get && self.path.starts_with("/v1/admin/")
     }
 
-    /// A request whose operation is chosen at run time, or whose body is built from a table of fields.
-    /// Prefer the typed functions of [`crate::op`].
+    /// Builds a request for this operation with `ids` in its path. A POST without `body` gets `{}`.
+    /// Prefer the typed functions of [`crate::op`], unless the operation or its fields are chosen
+    /// at run time.
     pub fn request<T>(&'static self, ids: &[&str], body: Option<Bytes>) -> Request<T> {
         let body = body.or_else(|| (self.verb == Verb::Post).then_some(Bytes::from_static(b"{}")));
         let ids = ids.iter().map(|&id| id.to_owned()).collect();
@@ -210,20 +213,21 @@ impl<T> Request<T> {
         key.into_iter().fold(self, Self::key)
     }
 
-    /// Makes the change only if the object still has this `ETag`.
+    /// Sets `If-Match`, so that the change is made only if the object's `ETag` is still `version`.
     pub fn if_match(mut self, version: impl Into<String>) -> Self {
         self.call.version = Some(version.into());
         self
     }
 
-    /// The path and the query, for a link.
+    /// Returns the path and the query, for a link.
     pub fn target(&self) -> String {
         self.call.target()
     }
 }
 
 impl<T> Request<List<T>> {
-    /// Asks for one page: the first, or the one at a `next_cursor`.
+    /// Sets the page size and the cursor of a list request. `cursor` is the previous page's
+    /// `next_cursor`, or `None` for the first page.
     pub fn page(mut self, limit: u32, cursor: Option<impl fmt::Display>) -> Self {
         self.call.query.insert(0, ("limit", limit.to_string()));
         self.filter("cursor", cursor)
@@ -248,7 +252,7 @@ impl Call {
         self.operation.verb != Verb::Get
     }
 
-    /// The media type of its body.
+    /// Returns the media type of the request body, which is JSON by default.
     pub fn media(&self) -> &'static str {
         self.operation.body.map_or(JSON, |(media, _)| media)
     }
@@ -271,7 +275,7 @@ impl Call {
     }
 }
 
-/// Percent-encodes all but the unreserved characters of RFC 3986.
+/// Appends `text` to `into`, percent-encoding all but the unreserved characters of RFC 3986.
 fn escape(text: &str, into: &mut String) {
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {

@@ -269,7 +269,7 @@ pub struct LineBody {
 }
 
 impl LineBody {
-    /// Its name with its options.
+    /// Returns the line's product name with its variant's options, such as `Runner (Size: 42)`.
     pub fn full_name(&self) -> String {
         full_name(&self.name, &self.options)
     }

@@ -53,7 +53,8 @@ pub struct OutcomeBody {
 }
 
 impl OutcomeBody {
-    /// Builds the API representation of a draw's outcome, without the signature.
+    /// Builds the API representation of a draw's outcome, without the signature. `closed_elsewhere`
+    /// counts the places whose orders were closed in the external shop.
     pub fn of(
         row: &DrawReport,
         acts: Option<&DrawActs>,

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Deserializer};
 
-/// Reads a field that may be absent. `null` is an error unless `T` is an `Option`, because ignoring it
-/// would hide a mistake.
+/// Deserializes a field that is present as `Some`, to tell it apart from an absent one. `null` is
+/// an error unless `T` is an `Option`, because ignoring it would hide a mistake.
 pub fn present<'de, T, D>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     T: Deserialize<'de>,

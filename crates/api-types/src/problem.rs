@@ -47,7 +47,7 @@ pub struct ProblemBody {
 }
 
 impl ProblemBody {
-    /// Whether the request may have taken effect in spite of the error.
+    /// Returns whether the request may have taken effect in spite of the error.
     pub fn may_have_executed(&self) -> bool {
         self.executed.as_deref() == Some("maybe")
     }

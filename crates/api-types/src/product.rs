@@ -108,13 +108,14 @@ pub struct NewProductImage {
     pub alt: Option<String>,
 }
 
-/// The status of a product: a parent is available while one of its variants is.
+/// Returns whether a product is discontinued, out of stock or available. A product with variants is
+/// in stock while any variant is.
 pub fn status_of(product: &Product, pool: &Pool, variants: &[Variant]) -> words::Availability {
     let stocked = variants.iter().find(|variant| variant.available() > 0);
     status_word(product.discontinued, stocked.map_or(pool, |variant| &variant.pool))
 }
 
-/// Returns the URL of a product's main picture.
+/// Returns the URL of a product's first uploaded picture, or else its `image_url`, if it has one.
 pub fn image_url(product: &Product) -> Option<String> {
     let uploaded = product.extra.images.first().map(|first| image::path(first.id));
     uploaded.or_else(|| product.image_url.clone())
@@ -291,7 +292,7 @@ pub enum ProductStatus {
     Discontinued,
 }
 
-/// The default of `returnable`.
+/// Returns `true`, the serde default of `returnable`.
 pub(crate) const fn yes() -> bool {
     true
 }

@@ -104,7 +104,7 @@ impl FindingBody {
     }
 }
 
-/// A day as `2026-12-21`.
+/// Formats a number of days since 1970 as a date such as `2026-12-21`.
 pub fn day_text(day: u32) -> String {
     rfc3339::format(Reconciliation::start_of(day)).chars().take(10).collect()
 }

@@ -7,13 +7,14 @@ use time::format_description::well_known::Rfc3339;
 
 const NANOS_PER_MS: i128 = 1_000_000;
 
-/// Writes `2026-11-22T01:00:00.000Z`. A time outside the years 0 to 9999, which no row holds, has no
-/// RFC 3339 form and is shown as a number of milliseconds.
+/// Formats a time in UTC, as in `2026-11-22T01:00:00.000Z`. A time outside the years 0 to 9999,
+/// which no row holds, has no RFC 3339 form and is shown as a number of milliseconds.
 pub fn format(at: Millis) -> String {
     try_format(at).unwrap_or_else(|| format!("{} ms since 1970", at.get()))
 }
 
-/// Like [`format()`], but `None` for a time outside the years 0 to 9999.
+/// Formats a time as RFC 3339 in UTC, with milliseconds. Returns `None` outside the years 0 to
+/// 9999.
 pub fn try_format(at: Millis) -> Option<String> {
     let nanos = i128::from(at.get()) * NANOS_PER_MS;
     let at = OffsetDateTime::from_unix_timestamp_nanos(nanos).ok()?;
@@ -41,14 +42,14 @@ pub fn parse(text: &str) -> Option<Millis> {
     Some(Millis::new(ms)).filter(|at| at.is_valid())
 }
 
-/// Writes `2026-11-22`.
+/// Formats a date as `YYYY-MM-DD`.
 pub fn format_date(date: Date) -> String {
     let mut text = format(date.start());
     text.truncate(10);
     text
 }
 
-/// Reads `2026-11-22`, from 1970 to 9999.
+/// Parses `YYYY-MM-DD`. Returns `None` unless it is a valid date from 1970 to 9999.
 pub fn parse_date(text: &str) -> Option<Date> {
     parse(&format!("{text}T00:00:00Z")).map(Date::of)
 }

@@ -162,7 +162,8 @@ pub struct SaleVariantBody {
 }
 
 impl SaleVariantBody {
-    /// The variants of a sale; none unless it is a sale over variants.
+    /// Builds the API representation of each variant of a sale, without pictures. The list is empty
+    /// for a sale without variants.
     pub fn all_of(parent: &SaleContext<'_>) -> Vec<Self> {
         let show = |variant: &Variant| {
             let (pool, discontinued) = (&variant.pool, variant.discontinued);

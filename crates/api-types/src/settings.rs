@@ -223,8 +223,8 @@ patch! {
 }
 
 impl SettingsChange {
-    /// Applies this change to `old`, the settings that later feature levels added. Returns `None`
-    /// if the change sets none of them.
+    /// Returns a copy of `old`, the settings that later feature levels added, with this change
+    /// applied. Returns `None` if the change sets none of them.
     pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
         let Self { line_mails, code_login, show_customers, .. } = *self;
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);

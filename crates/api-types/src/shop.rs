@@ -264,15 +264,17 @@ impl ShopBody {
         }
     }
 
-    /// The rule for a country; `None` if the shop has no rules, or does not deliver there.
+    /// Returns the shipping rule that names `country`, or else the rule for the rest of the world.
+    /// Returns `None` if neither exists.
     pub fn shipping_rule(&self, country: &str) -> Option<&ShippingRuleBody> {
         let naming =
             |code| self.shipping.iter().find(|it| it.countries.iter().any(|it| it == code));
         naming(country).or_else(|| naming(REST_OF_WORLD))
     }
 
-    /// Returns the shipping fee to `country` for an order with this subtotal. Returns `None` if the
-    /// shop does not deliver there, or charges the fee in another currency.
+    /// Returns the shipping fee to `country` for an order with this subtotal, which is 0 if the
+    /// shop has no shipping rules. Returns `None` if the shop does not deliver there, or charges a
+    /// fee in another currency.
     pub fn shipping_fee(&self, country: &str, subtotal: &MoneyBody) -> Option<MoneyBody> {
         let free = MoneyBody { amount: 0, ..subtotal.clone() };
         if self.shipping.is_empty() {

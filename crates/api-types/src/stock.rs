@@ -72,7 +72,8 @@ impl StockBody {
         Self::sale(pool, Disclosure::Exact, None)
     }
 
-    /// The stock of a sale, as far as it is disclosed.
+    /// Builds the API representation of a pool's stock. Depending on `disclosure`, it has exact
+    /// numbers, a coarse level, or neither. `phase` is the sale's state to include, if any.
     pub fn sale(pool: &Pool, disclosure: Disclosure, phase: Option<Phase>) -> Self {
         let (product_id, sale_id) = match pool.id {
             PoolId::Product(id) => (Some(id.to_string()), None),
@@ -96,7 +97,8 @@ impl StockBody {
         }
     }
 
-    /// Reduces the exact stock that staff have read to what buyers see of it.
+    /// Removes the stock details that buyers may not see. Depending on `disclosure`, the exact
+    /// numbers are kept, replaced by a coarse level, or dropped.
     pub fn disclose(&mut self, disclosure: &words::Disclosure) {
         let is_bucketed = *disclosure == words::Disclosure::Bucketed;
         self.level = self.numbers.filter(|_| is_bucketed).map(|numbers| level(numbers).into());

@@ -25,7 +25,8 @@ pub struct TransferBody {
 }
 
 impl TransferBody {
-    /// Returns the transfers of an order, with their references if they are shown to staff.
+    /// Builds the API representation of an order's bank transfers. Their references are included
+    /// only if `is_for_staff`.
     pub fn all_of(order: &Order, is_for_staff: bool) -> Vec<Self> {
         let transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
         let shown = (1..).zip(transfers).map(|(number, it)| Self {

@@ -14,13 +14,13 @@ use crate::words::{self, status_word};
 /// The options of a variant by their names.
 pub type Options = BTreeMap<String, String>;
 
-/// Options in one line, such as `Colour: Red, Size: 42`.
+/// Formats a variant's options as one line, such as `Colour: Red, Size: 42`.
 pub fn options_text(options: &Options) -> String {
     let options = options.iter().map(|(name, value)| format!("{name}: {value}"));
     options.collect::<Vec<_>>().join(", ")
 }
 
-/// A product's name with the options of its variant, such as `Runner (Size: 42)`.
+/// Returns a product's name with the options of its variant, such as `Runner (Size: 42)`.
 pub fn full_name(name: &str, options: &Options) -> String {
     if options.is_empty() { name.to_owned() } else { format!("{name} ({})", options_text(options)) }
 }

@@ -78,7 +78,8 @@ pub struct WaitlistEntryBody {
 }
 
 impl WaitlistEntryBody {
-    /// The entry as JSON. `position` is the number of entries ahead of it.
+    /// Builds the API representation of a waitlist entry, without its address. `position` is the
+    /// number of entries ahead of it, and is capped at `POSITION_MAX`.
     pub fn of(entry: &WaitlistEntry, position: Option<u32>) -> Self {
         let (sale_id, product_id) = match entry.pool {
             PoolId::Sale(id) => (Some(id.to_string()), None),

@@ -20,10 +20,12 @@ pub trait Client: Sync {
         call: Call,
     ) -> impl Future<Output = Result<Response<Bytes>, Self::Error>> + Send;
 
-    /// The error for a success whose body is not the type of its operation.
+    /// Builds the error for a successful response whose body cannot be decoded. `is_write` says
+    /// whether the request used a method other than GET.
     fn unreadable(is_write: bool, error: serde_json::Error) -> Self::Error;
 
-    /// Sends a request, and reads its response.
+    /// Sends a request, and decodes the JSON body of its response. Any response but a success is an
+    /// error.
     fn send<T: DeserializeOwned>(
         &self,
         request: Request<T>,
@@ -47,7 +49,8 @@ pub trait Client: Sync {
     }
 }
 
-/// The HTTP request of a call. `base` is the URL of a node without a final slash, or empty in process.
+/// Returns the HTTP request of a call. `base` is the URL of a node without a final slash, or empty
+/// in process.
 ///
 /// # Errors
 ///

@@ -61,7 +61,7 @@ pub(super) enum Raw<'a> {
 }
 
 impl Field<'_> {
-    /// Sets a new value, or says what is wrong with it.
+    /// Parses `raw`, and stores it in this setting. The error explains why the value is invalid.
     pub(super) fn put(self, raw: &Raw<'_>) -> Result<(), String> {
         match (self, raw) {
             (Self::Text(place), Raw::Text(text) | Raw::Bare(text)) => {
@@ -131,7 +131,7 @@ impl Field<'_> {
         Ok(())
     }
 
-    /// The value as written in `cluster.toml`.
+    /// Formats the setting's value in TOML syntax.
     pub(super) fn show(&self) -> String {
         match self {
             Self::Text(text) | Self::Trimmed(text) | Self::Word(text, _) => quote(text),

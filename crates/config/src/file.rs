@@ -27,7 +27,8 @@ impl Config {
         self.read_text(path, &text::lines(&saved).collect::<Vec<_>>().join("\n"))
     }
 
-    /// Reads the text of a `cluster.toml`; `path` is for error messages.
+    /// Parses the text of a `cluster.toml`, and applies its settings. `path` is not read: it is
+    /// used in messages and to expand `{dir}`.
     pub fn read_text(&mut self, path: &Path, text: &str) -> Result<(), ExitError> {
         File::read(path, text, self)
     }
@@ -41,7 +42,8 @@ struct File<'a> {
 }
 
 impl<'a> File<'a> {
-    /// Reads a whole file into `config`; stops at the first error.
+    /// Parses the TOML `text` of the file at `path`, and applies its settings to `config`. Stops at
+    /// the first error.
     fn read(path: &'a Path, text: &'a str, config: &'a mut Config) -> Result<(), ExitError> {
         let table = match DeTable::parse(text) {
             Ok(table) => table,
@@ -206,7 +208,7 @@ impl<'a> File<'a> {
     }
 }
 
-/// The line of a byte offset, counted from 1.
+/// Returns the line of a byte offset, counted from 1.
 fn line_of(text: &str, at: usize) -> usize {
     text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
 }

@@ -232,7 +232,7 @@ fn algorithms(value: &DeValue<'_>) -> Result<Vec<IssuerAlgorithm>, String> {
     if found.is_empty() { Err(expected()) } else { Ok(found) }
 }
 
-/// An entry as written in `cluster.toml`.
+/// Formats an entry of `auth.issuers` as a TOML inline table.
 pub(super) fn show(issuer: &IssuerOptions) -> String {
     let algorithms: Vec<_> =
         issuer.algorithms.iter().map(|algorithm| quote(algorithm.as_str())).collect();

@@ -5,7 +5,8 @@ use super::settings::{PLANNED, SETTINGS};
 /// Keys that are not in the table because they hold lists or maps.
 const STRUCTURED: [&str; 3] = ["cluster.nodes", "network.dial", "auth.issuers"];
 
-/// Fails if a key does not exist, with a suggestion.
+/// Fails unless `path` is the key of a supported setting. The error suggests a similar key, if
+/// there is one.
 pub(super) fn check(path: &str) -> Result<(), String> {
     if SETTINGS.iter().any(|setting| setting.key == path) || STRUCTURED.contains(&path) {
         return Ok(());
@@ -29,7 +30,7 @@ pub(super) fn in_lower_case(path: &str) -> String {
     }
 }
 
-/// Whether a key has settings below it.
+/// Returns whether `path` is a section, that is, a dotted prefix of some setting's key.
 pub(super) fn is_section(path: &str) -> bool {
     SETTINGS.iter().any(|setting| is_below(setting.key, path))
         || STRUCTURED.iter().any(|key| is_below(key, path))
@@ -40,7 +41,8 @@ fn is_below(key: &str, section: &str) -> bool {
     key.strip_prefix(section).is_some_and(|rest| rest.starts_with('.'))
 }
 
-/// `; did you mean ...?`, if a known key is close enough.
+/// Returns the error suffix `; did you mean ...?` with the known key closest to `wrong`, or an
+/// empty string if none is close enough.
 pub(super) fn nearest<'a>(wrong: &str, known: impl Iterator<Item = &'a str>) -> String {
     let best = known.map(|key| (distance(wrong, key), key)).min();
     // Up to a third of the letters may differ; beyond that a guess only misleads.

@@ -33,7 +33,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns the settings that differ from their defaults.
+    /// Returns the settings that were set explicitly, even if to their default value.
     pub fn changed(&self) -> impl Iterator<Item = EffectiveSetting> {
         self.show().into_iter().filter(|shown| shown.origin != Origin::Default)
     }
@@ -68,7 +68,7 @@ impl Config {
         Ok(())
     }
 
-    /// Applies one `section.key=value`.
+    /// Applies a `--set` argument of the form `section.key=value`.
     pub fn set(&mut self, assignment: &str) -> Result<(), ExitError> {
         let Some((path, value)) = assignment.split_once('=') else {
             return Err(ExitError::config(format!("--set {assignment}: use section.key=value")));
@@ -77,7 +77,8 @@ impl Config {
             .map_err(|stop| ExitError::config(format!("--set {assignment}: {}", stop.message)))
     }
 
-    /// Applies a command line argument that sets one setting.
+    /// Sets the setting with the key `path` to `value`, and records the command line argument
+    /// `name` as its origin.
     pub fn argument(
         &mut self,
         name: &'static str,
@@ -87,7 +88,8 @@ impl Config {
         self.put(path, &Raw::Bare(value), Origin::Argument(name)).map_err(ExitError::config)
     }
 
-    /// Checks settings against each other; call it after the last layer.
+    /// Fails on the first setting that is invalid or conflicts with another. Call this after the
+    /// file, the environment and the arguments have been applied.
     pub fn check(&self) -> Result<(), ExitError> {
         let settings = &self.settings;
         let wrong = settings.contradiction().or_else(|| settings.mail().contradiction());
@@ -103,7 +105,7 @@ impl Config {
         Err(ExitError::config(format!("{origin}{key}: {wrong}")))
     }
 
-    /// Every setting with value and origin, in the order of the table.
+    /// Returns every setting with its value in TOML syntax and its origin.
     pub fn show(&self) -> Vec<EffectiveSetting> {
         let mut settings = self.settings.clone();
         let mut lines = Vec::new();
@@ -138,12 +140,13 @@ impl Config {
         lines
     }
 
-    /// Where the value of a setting came from.
+    /// Returns where the value of a setting came from.
     pub fn origin(&self, key: &str) -> Origin {
         self.origins.get(key).cloned().unwrap_or(Origin::Default)
     }
 
-    /// Sets one key to one value.
+    /// Parses `raw` into the setting with the key `path`, and records its origin. Fails if the key
+    /// is unknown or the value is invalid.
     pub(super) fn put(&mut self, path: &str, raw: &Raw<'_>, origin: Origin) -> Result<(), String> {
         if let Some(name) = path.strip_prefix("network.dial.") {
             let (Raw::Text(address) | Raw::Bare(address)) = raw else {
@@ -172,7 +175,8 @@ impl Config {
         self.origins.insert("cluster.nodes".to_owned(), origin);
         Ok(())
     }
-    /// Adds an entry to `auth.issuers`. Fails if another one has the same issuer.
+    /// Adds an entry to `auth.issuers`. Fails if another one has the same issuer, or the list is
+    /// full.
     pub(super) fn add_issuer(
         &mut self,
         entry: IssuerOptions,

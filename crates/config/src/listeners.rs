@@ -45,7 +45,8 @@ fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
     }
 }
 
-/// The listener that other machines can reach without encryption, with its setting.
+/// Returns the setting key and the address of the REST listener if it is exposed without TLS.
+/// Returns `None` if it has a certificate or a loopback address.
 pub fn open_listener(settings: &Settings) -> Option<(&'static str, &str)> {
     let address = settings.api_listen();
     if settings.certificate().is_some() {

@@ -334,17 +334,18 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// `cluster.name`
+    /// Returns `cluster.name`.
     pub fn cluster_name(&self) -> &str {
         &self.cluster_name
     }
 
-    /// `node.name`
+    /// Returns `node.name`.
     pub fn node_name(&self) -> &str {
         &self.node_name
     }
 
-    /// `node.data_dir`, `data/<node name>` unless set.
+    /// Returns `node.data_dir` with `{name}` replaced by the node's name, or `data/<node name>` if
+    /// it is not set.
     pub fn data_dir(&self) -> PathBuf {
         if self.data_dir.is_empty() {
             PathBuf::from("data").join(&self.node_name)
@@ -353,54 +354,57 @@ impl Settings {
         }
     }
 
-    /// `node.master_key_file`, if it is set.
+    /// Returns `node.master_key_file`, if it is set.
     pub fn master_key_file(&self) -> Option<&Path> {
         (!self.master_key_file.is_empty()).then(|| Path::new(&self.master_key_file))
     }
 
-    /// `setup.url`, if it is set.
+    /// Returns `setup.url`, if it is set.
     pub fn setup_url(&self) -> Option<ShopUrl> {
         self.setup_url.parse().ok()
     }
 
-    /// The entry of `cluster.nodes` with this node's name.
+    /// Returns the entry of `cluster.nodes` with this node's name.
     pub fn own_entry(&self) -> Option<&NodeEntry> {
         self.nodes.iter().find(|node| node.name == self.node_name)
     }
 
-    /// Address of the REST API: `node.listen.api`, or this node's entry in `cluster.nodes`.
+    /// Returns the REST API's listen address: `node.listen.api`, or else that of this node's entry
+    /// in `cluster.nodes`. It is empty if neither is set.
     pub fn api_listen(&self) -> &str {
         let own = self.own_entry().map_or("", |node| &node.api);
         if self.listen_api.is_empty() { own } else { &self.listen_api }
     }
 
-    /// Address for peers: `node.listen.peer`, or this node's entry in `cluster.nodes`.
+    /// Returns the listen address for peers: `node.listen.peer`, or else that of this node's entry
+    /// in `cluster.nodes`. It is empty if neither is set.
     pub fn peer_listen(&self) -> &str {
         let own = self.own_entry().map_or("", |node| &node.peer);
         if self.listen_peer.is_empty() { own } else { &self.listen_peer }
     }
 
-    /// `node.production`
+    /// Returns `node.production`: whether the node refuses to start with development settings.
     pub const fn is_production(&self) -> bool {
         self.production
     }
 
-    /// `node.stop_grace`
+    /// Returns `node.stop_grace`: how long the node waits between a stop signal and shutting down.
     pub const fn stop_grace(&self) -> Duration {
         self.stop_grace
     }
 
-    /// `log.slow_request`
+    /// Returns `log.slow_request`: the duration above which a request counts as slow.
     pub const fn slow_request(&self) -> Duration {
         self.slow_request
     }
 
-    /// The files of `tls.api`, if clients have to use TLS.
+    /// Returns the REST API's TLS files (`tls.api`), or `None` if they are not set.
     pub fn certificate(&self) -> Option<TlsFiles> {
         self.tls.api.files(&self.node_name)
     }
 
-    /// The files of `tls.ca`, `tls.cert` and `tls.key`, if they are set.
+    /// Returns the TLS files for connections between nodes (`tls.ca`, `tls.cert` and `tls.key`), or
+    /// `None` if they are not set.
     pub fn peer_certificate(&self) -> Option<TlsFiles> {
         self.tls.peers.files(&self.node_name)
     }
@@ -410,17 +414,17 @@ impl Settings {
         self.tls.accept_master_key || self.tls.peers.cert.is_empty()
     }
 
-    /// `tls.insecure`
+    /// Returns `tls.insecure`: whether other machines may reach the REST API without TLS.
     pub const fn is_insecure(&self) -> bool {
         self.tls.insecure
     }
 
-    /// `log.level` and whether `log.format` is JSON.
+    /// Returns `log.level` and whether `log.format` is JSON.
     pub fn log(&self) -> (&str, bool) {
         (&self.log_level, self.log_format == "json")
     }
 
-    /// `node.listen.ops`, if it is set.
+    /// Returns `node.listen.ops`, if it is set.
     pub fn ops_listen(&self) -> Option<&str> {
         Some(self.listen_ops.as_str()).filter(|address| !address.is_empty())
     }
@@ -450,42 +454,43 @@ impl Settings {
         self.setup_url().or_else(|| self.tls.acme.name.parse().ok())
     }
 
-    /// `admission.connections_ip`
+    /// Returns `admission.connections_ip`: the limit on connections from one client address.
     pub fn connections_ip(&self) -> usize {
         count(self.connections_ip)
     }
 
-    /// `admission.idle_timeout`
+    /// Returns `admission.idle_timeout`: how long an idle connection stays open.
     pub const fn idle_timeout(&self) -> Duration {
         self.idle_timeout
     }
 
-    /// `admission.connections`; `None` for as many as the machine allows.
+    /// Returns the limit on open connections, `admission.connections`, or `None` for as many as the
+    /// machine allows.
     pub fn connections(&self) -> Option<usize> {
         (self.connections > 0).then(|| count(self.connections))
     }
 
-    /// `accounts.country`
+    /// Returns `accounts.country`, the default country.
     pub const fn country(&self) -> Country {
         self.country
     }
 
-    /// `payments.sandbox`
+    /// Returns `payments.sandbox`: whether buyers can make test payments without real money.
     pub const fn has_sandbox(&self) -> bool {
         self.payments.sandbox
     }
 
-    /// `faces.*`
+    /// Returns the `faces` settings: which web interfaces, such as the storefront, the node serves.
     pub const fn faces(&self) -> Faces {
         self.faces
     }
 
-    /// `cors.origins`
+    /// Returns `cors.origins`: the web origins that may call the API from a browser.
     pub const fn cors(&self) -> &Origins {
         &self.cors
     }
 
-    /// `payments`
+    /// Returns the `payments` settings.
     pub const fn payments(&self) -> &PaymentOptions {
         &self.payments
     }
@@ -511,22 +516,23 @@ impl Settings {
         mail
     }
 
-    /// `webhooks.private_networks`
+    /// Returns `webhooks.private_networks`: the private networks that webhooks may be sent to.
     pub fn webhook_networks(&self) -> &[IpNet] {
         &self.payments.external.private_networks
     }
 
-    /// `beacon`
+    /// Returns the settings of the randomness beacon that seeds draws.
     pub const fn beacon(&self) -> &BeaconOptions {
         &self.beacon
     }
 
-    /// `limits`
+    /// Returns the rate limits, from the `limits` settings.
     pub const fn limits(&self) -> &RateLimits {
         &self.limits
     }
 
-    /// Threads of the Raft runtime: `runtime.raft_workers`, by default half as many as CPU cores.
+    /// Returns the number of threads of the Raft runtime: `runtime.raft_workers`, by default half
+    /// the CPU cores.
     pub fn raft_workers(&self) -> usize {
         workers(self.raft_workers, 2)
     }
@@ -537,7 +543,7 @@ impl Settings {
         workers(self.api_workers, 1)
     }
 
-    /// `reads.default`
+    /// Returns `reads.default`: the consistency of reads that do not request one.
     pub fn default_consistency(&self) -> Consistency {
         if self.reads == "local" { Consistency::Local } else { Consistency::Linearizable }
     }
@@ -583,7 +589,8 @@ impl Settings {
         })
     }
 
-    /// Fills in the options of `raft`; the caller sets the addresses.
+    /// Copies the cluster name, timeouts, limits and storage settings into the Raft node's
+    /// `options`. The caller sets the node's addresses.
     pub fn fill(&self, options: &mut Options) {
         options.cluster_name.clone_from(&self.cluster_name);
         options.dial.clone_from(&self.dial);

@@ -32,14 +32,16 @@ pub(super) fn cause(text: &str, at: usize) -> Option<String> {
     }
 }
 
-/// Whether a value was a path such as `"C:\temp"`, which is valid TOML and has a tab in it.
+/// Returns whether a parsed string looks like a Windows path whose backslash TOML read as an
+/// escape: a drive letter, a colon and a control character, as from `"C:\temp"`.
 pub(super) fn is_escaped_path(value: &str) -> bool {
     matches!(value.as_bytes(), [drive, b':', next, ..]
         if drive.is_ascii_alphabetic() && next.is_ascii_control())
 }
 
-/// A line without its strings and its comment, and whether a string in double quotes has a backslash.
-/// A string that is never closed counts as outside, because its closing quote may be a curly one.
+/// Returns a TOML line without its strings and its comment, and whether a double-quoted string has
+/// a backslash. The text of an unclosed string is kept, because its closing quote may be a curly
+/// one.
 fn outside_strings(line: &str) -> (String, bool) {
     let (mut bare, mut has_backslash, mut rest) = (String::new(), false, line);
     while let Some(at) = rest.find(['"', '\'', '#']) {

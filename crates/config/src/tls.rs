@@ -36,7 +36,8 @@ impl Paths {
 }
 
 impl Tls {
-    /// The setting that is missing or would do nothing, and why.
+    /// Returns the key of the first TLS setting that is missing, conflicting or ineffective, and
+    /// the reason. Returns `None` if there is none.
     pub(super) fn contradiction(&self) -> Option<(&'static str, &'static str)> {
         if !self.acme.name.is_empty() && !self.api.cert.is_empty() {
             return Some(("tls.acme.name", "it excludes tls.api.cert: remove one of them"));

@@ -11,7 +11,7 @@ use ipnet::IpNet;
 /// Units of size in bytes, largest first.
 const SIZE: [(&str, u64); 4] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1)];
 
-/// Parses a whole number with a unit of size.
+/// Parses a size such as `16MiB` into bytes.
 pub fn parse_size(text: &str) -> Result<u64, String> {
     scaled(text, &SIZE)
         .ok_or_else(|| format!("invalid size {text:?}: use for example 4KiB, 16MiB or 1GiB"))
@@ -26,7 +26,7 @@ pub fn format_size(bytes: u64) -> String {
 /// The word for no limit.
 const OFF: &str = "off";
 
-/// Parses `off`, or a number of requests and a time: `5/10s`.
+/// Parses a rate limit such as `5/10s`, five requests in ten seconds. Returns `None` for `off`.
 pub fn parse_rate(text: &str) -> Result<Option<Rate>, String> {
     if blank::trim(text).eq_ignore_ascii_case(OFF) {
         return Ok(None);
@@ -44,7 +44,7 @@ pub fn parse_rate(text: &str) -> Result<Option<Rate>, String> {
     })
 }
 
-/// Formats what [`parse_rate`] reads.
+/// Formats a rate limit as in `5/10s`, or `None` as `off`.
 pub fn format_rate(rate: Option<Rate>) -> String {
     rate.map_or_else(
         || OFF.to_owned(),

@@ -61,8 +61,8 @@ fn emptied_or_filled_parent<V: View>(
     (had_units != (available > 0)).then_some((id, available))
 }
 
-/// Checks S1 and S2 for the written pools: applying this decision's movements to the old balances
-/// gives the new balances.
+/// Panics unless applying this decision's stock movements to each written pool's old balances gives
+/// its new balances, with none going negative (invariants S1 and S2).
 pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
     // Sorted by key, and therefore by pool id, for the binary search below.
     let mut rebuilt: Vec<(&Pool, Balances)> = draft
@@ -80,8 +80,9 @@ pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
     }
 }
 
-/// Checks S9 for the written orders: a terminal status changes only by an accepted withdrawal or a late
-/// delivery, a hold ends once, and a terminal order has no timer.
+/// Panics if a written order breaks invariant S9: a terminal status changes only by an accepted
+/// withdrawal or a late delivery, no order returns to `PaymentPending`, and a terminal order has no
+/// timer.
 pub(crate) fn orders_move_forward<V: View>(draft: &Draft<'_, V>) {
     for (before, now) in draft.written::<Order>() {
         let id = now.id;

@@ -145,21 +145,22 @@ macro_rules! commands {
             /// Every command's tag and name.
             pub const ALL: &'static [(u16, &'static str)] = &[$(($tag, stringify!($name)),)*];
 
-            /// The command's name as in docs and receipts.
+            /// Returns the command's name as in docs and receipts.
             pub const fn name(&self) -> &'static str {
                 match self {
                     $(Self::$name(_) => stringify!($name),)*
                 }
             }
 
-            /// The stable number of the command.
+            /// Returns the stable number that identifies this kind of command in the log.
             pub const fn tag(&self) -> u16 {
                 match self {
                     $(Self::$name(_) => $tag,)*
                 }
             }
 
-            /// The version in which a cluster at `level` writes the command.
+            /// Returns the format version in which a cluster at feature level `level` encodes the
+            /// command.
             pub fn version_at(&self, level: Level) -> u8 {
                 match self {
                     $(Self::$name(_command) => <$name as Versioned>::version_at(level)
@@ -167,7 +168,7 @@ macro_rules! commands {
                 }
             }
 
-            /// The lowest feature level that accepts this command.
+            /// Returns the lowest feature level that accepts this command.
             pub fn since(&self) -> Level {
                 match self {
                     $(Self::$name(command) => command.since()$(.max($extra::since(&command.extra)))?,)*
@@ -181,7 +182,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Encodes the fields.
+            /// Encodes the command's fields, without its tag, in the format version `version`.
             pub fn encode<E: Encoder>(&self, version: u8, encoder: E) -> E::Output {
                 match self {
                     $(Self::$name(command) => {
@@ -212,7 +213,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Whether this release reads a command with this tag and version.
+            /// Returns whether this release reads a command with this tag and version.
             pub fn knows(tag: u16, version: u8) -> bool {
                 match tag {
                     $($tag => {

@@ -82,7 +82,8 @@ pub struct Recorded {
 }
 
 impl Decision {
-    /// Encodes the outcome, once, for the receipt and for the reply.
+    /// Finalizes the decision for storage. Encodes a new outcome once, for both the reply and the
+    /// idempotency receipt, and appends the journal row to the changes unless it is empty.
     pub fn record(self, encode: impl FnOnce(&Outcome) -> Vec<u8>) -> Recorded {
         let Self { answer, mut journal, mut changes, receipt } = self;
         let (outcome, decided, replayed) = match answer {
@@ -103,7 +104,7 @@ impl Decision {
 }
 
 impl Recorded {
-    /// The names of the events that this decision published.
+    /// Returns the names of the events that this decision published.
     pub fn events(&self) -> impl Iterator<Item = &'static str> + '_ {
         // A change to an existing journal row comes from retention, and has no new events.
         let journal = match self.changes.last() {
@@ -114,7 +115,9 @@ impl Recorded {
     }
 }
 
-/// Decides one command. Total: every command in every state gives an outcome.
+/// Runs due timers and then one command against the state in `view`, and returns the outcome with
+/// the row changes to apply. A retry with the same idempotency key gets the stored outcome. Every
+/// command in every state gives an outcome: a success or a refusal.
 pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     let Command { actor, newcomer, action, .. } = command;
     let mut draft = Draft::new(view, stamp);
@@ -294,8 +297,9 @@ pub fn early_refusal(
     (stands && session::resolve(&mut draft, command.actor).is_ok()).then_some(refusal)
 }
 
-/// Returns whether a command adds lasting rows, and is not a retry of a decided command. Such a
-/// command can wait until there is disk space; payments, cancellations and deadlines cannot.
+/// Returns whether a command adds long-lived rows, and is not a retry of a decided command. Only
+/// such commands are refused when disk space is low, because payments, cancellations and
+/// deadlines cannot wait.
 pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,
@@ -323,9 +327,9 @@ pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 
-/// Refuses a command that must not enter the log of a cluster at `level`, because a node of another
-/// release could not read it, or this node could not apply it. Called before proposing: [`decide`]
-/// would refuse the command too, but only after it is in every log.
+/// Returns a refusal if the command needs a higher feature level than `level`, or raises it beyond
+/// what this release knows, and otherwise `None`. Some node could not read or apply such a command,
+/// so call this before proposing: [`decide`] would refuse it only after it is in every log.
 pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
     let since = action.since();
     if since > level {
@@ -339,7 +343,8 @@ pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
     None
 }
 
-/// The newest receipt of a scope, expired or not, and when it was decided.
+/// Returns the newest outcome stored for the idempotency key that `scope` identifies, expired or
+/// not, and when it was decided.
 pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, Stamp)> {
     let (first, last) = (Revision::new(0), Revision::new(u64::MAX));
     let head = scope.head();
@@ -356,7 +361,8 @@ pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, S
 /// days to be dropped.
 const RECEIPTS_MAX: usize = 1_000;
 
-/// Returns the command's idempotency key. The node's own commands are idempotent without one.
+/// Returns the command's idempotency key, if it has one. Always returns `None` for the node's own
+/// commands, which are idempotent without a key.
 fn receipt_key(command: &Command) -> Option<ReceiptKey> {
     command.receipt.filter(|_| command.actor != Actor::Node)
 }

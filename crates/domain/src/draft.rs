@@ -47,7 +47,8 @@ pub(crate) struct Draft<'a, V: View> {
 }
 
 impl<'a, V: View> Draft<'a, V> {
-    /// A draft without writes. Until [`Draft::act_as`], the node itself acts.
+    /// Creates an empty write buffer over the state `base`, for the log entry at `stamp`. The actor
+    /// is the node until [`Draft::act_as`] is called.
     pub(crate) fn new(base: &'a V, stamp: Stamp) -> Self {
         Self {
             base,
@@ -76,7 +77,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.acting.user().is_some_and(|user| user != customer)
     }
 
-    /// The rows before this decision.
+    /// Returns a view of the stored state, without this draft's writes.
     pub(crate) const fn base(&self) -> &'a V {
         self.base
     }
@@ -92,7 +93,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.stamp
     }
 
-    /// Log time of the decision.
+    /// Returns the time in the log entry that is being decided.
     pub(crate) const fn now(&self) -> Millis {
         self.stamp.now
     }
@@ -128,7 +129,8 @@ impl<'a, V: View> Draft<'a, V> {
         self.slots.get(R::TABLE, Key::of(&key), || base.get::<R>(key).map(R::into_any))
     }
 
-    /// Rows of a table from `first` on, as they were before this decision.
+    /// Returns up to `limit` rows of type `R` from the key `first` on, as they were before this
+    /// decision, and caches them in the draft.
     pub(crate) fn rows_before<R: Declared>(&mut self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
         let rows = self.base.rows::<R>(first, limit);
         for row in &rows {
@@ -137,12 +139,13 @@ impl<'a, V: View> Draft<'a, V> {
         rows
     }
 
-    /// The settings as they are now.
+    /// Returns the shop's settings, including this draft's writes, or the defaults if none are
+    /// stored.
     pub(crate) fn settings(&mut self) -> Settings {
         self.get::<Settings>(()).map(|row| *row).unwrap_or_default()
     }
 
-    /// The feature level before this decision.
+    /// Returns the feature level before this decision.
     pub(crate) fn level(&self) -> Level {
         *self.level.get_or_init(|| self.base.level())
     }
@@ -164,8 +167,8 @@ impl<'a, V: View> Draft<'a, V> {
         self.is_quiet
     }
 
-    /// Rows with `due_at <= now` that this draft has not written. Rules that handle a due row
-    /// move its `due_at` past `now`, so a written row is not due.
+    /// Returns up to `limit` rows whose timers are due, earliest first. Skips rows that this draft
+    /// has written, because a rule that handles a due row moves its timer into the future.
     pub(crate) fn due(&self, limit: usize) -> Vec<DueRow> {
         let last = (self.now(), u16::MAX, u128::MAX);
         let due = self.base.scan::<Due>(FIRST_DUE, last, limit.saturating_add(self.written));
@@ -175,8 +178,8 @@ impl<'a, V: View> Draft<'a, V> {
         rows.take(limit).map(named).collect()
     }
 
-    /// Returns the earliest due time after this draft's writes. This scans an index, so call it
-    /// once per Tick.
+    /// Returns when the earliest timer is due, including this draft's writes, or `None` if there is
+    /// no timer. This scans an index, so call it only once per `Tick` command.
     pub(crate) fn next_due(&self) -> Option<Millis> {
         let untouched = if self.written == 0 {
             self.base_next_due()
@@ -190,7 +193,8 @@ impl<'a, V: View> Draft<'a, V> {
         self.slots.written().filter_map(|slot| slot.now.as_ref()?.due_at()).chain(untouched).min()
     }
 
-    /// The earliest due time before this draft's writes.
+    /// Returns when the earliest timer is due, ignoring this draft's writes, or `None` if there is
+    /// no timer.
     pub(crate) fn base_next_due(&self) -> Option<Millis> {
         *self.base_next_due.get_or_init(|| self.base.next_due())
     }
@@ -204,7 +208,7 @@ impl<'a, V: View> Draft<'a, V> {
         })
     }
 
-    /// Whether this draft has written a row.
+    /// Returns whether this draft has written or deleted the row with this key.
     pub(crate) fn has_written<R: Declared>(&self, key: R::Key) -> bool {
         self.is_written(R::TABLE, Key::of(&key))
     }
@@ -215,7 +219,8 @@ impl<'a, V: View> Draft<'a, V> {
 
     // Writes.
 
-    /// Writes a row, and returns it with its final stamp.
+    /// Inserts or replaces a row in the draft, and returns it with its version and timestamps
+    /// updated. The version rises only once per decision.
     pub(crate) fn put<R: Declared>(&mut self, row: R) -> Arc<R> {
         self.write(row, RowStamp::first(self.stamp))
     }
@@ -259,7 +264,7 @@ impl<'a, V: View> Draft<'a, V> {
         self.movements.push(entry);
     }
 
-    /// Publishes an event.
+    /// Appends an event to this decision, attributed to the current actor.
     pub(crate) fn publish(&mut self, event: Event) {
         self.attributed_to = self.attribution();
         if self.acting == Actor::Node {
@@ -268,13 +273,15 @@ impl<'a, V: View> Draft<'a, V> {
         self.events.push(event);
     }
 
-    /// Adds events that follow from the rows that were written.
+    /// Appends events that were computed from the written rows, such as stock changes. Unlike
+    /// `publish`, this does not record who is acting.
     pub(crate) fn add_derived(&mut self, events: Vec<Event>) {
         self.events.extend(events);
     }
 
-    /// Returns the actor to record in the journal: the sender, once they have caused a movement or
-    /// an event.
+    /// Returns the actor to record in the journal, which is the current actor unless that is the
+    /// node. In that case, it is the command's sender if they have already caused a stock movement
+    /// or an event, and otherwise the node.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }

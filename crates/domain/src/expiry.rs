@@ -27,7 +27,8 @@ const FIRST: Millis = Millis::new(i64::MIN);
 /// How long a customer can look up a waitlist entry after it has ended: 30 days.
 const ENDED_ENTRY_LIFE_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 
-/// Whether a Tick would drop a row.
+/// Returns whether any expired row, such as a session, an API key or an e-mail code, is ready to be
+/// cleaned up at `now`.
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     !sessions(view, now, 1).is_empty()
         || !api_keys(view, now, 1).is_empty()

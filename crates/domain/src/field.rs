@@ -91,8 +91,8 @@ impl Invalid {
         self.pointer.rsplit('/').next().unwrap_or_default()
     }
 
-    /// Returns the refusal that is stored for this error. For a price, it points at the price, not
-    /// at its amount.
+    /// Converts this error to an `invalid_field` refusal. A pointer such as `/price/amount` is
+    /// shortened to `/price`.
     pub fn refusal(&self) -> Refusal {
         let price = self.pointer.strip_suffix("/amount").filter(|price| !price.is_empty());
         invalid(price.unwrap_or(&self.pointer), &self.code)
@@ -198,7 +198,9 @@ impl Errors {
         self.range(pointer, units, 0..=STOCK_QUANTITY_MAX)
     }
 
-    /// Validates the size of a change in stock. In a request, its sign gives the direction.
+    /// Adds an `out_of_range` error unless `quantity`, the absolute size of a stock change, is 1 to
+    /// `STOCK_QUANTITY_MAX`. The error reports signed limits, because requests give the direction
+    /// by the sign.
     pub(crate) fn delta(self, pointer: &str, quantity: u64) -> Self {
         let max = STOCK_QUANTITY_MAX.cast_signed();
         let error = || Invalid::new(pointer, "out_of_range").within(max.saturating_neg()..=max);
@@ -216,7 +218,7 @@ impl Errors {
         self.require(at.is_none_or(Millis::is_valid), pointer, "out_of_range")
     }
 
-    /// Refuses with the first error.
+    /// Returns the first collected error as a refusal, or `Ok` if there is none.
     pub fn refuse(&self) -> Result<(), Refusal> {
         self.refuse_except(&[])
     }
@@ -250,7 +252,7 @@ pub(crate) fn text(pointer: &str, text: &str, chars_max: usize) -> Result<(), Re
     check().line(pointer, Some(text), chars_max).refuse()
 }
 
-/// Validates an optional single-line text.
+/// Refuses a text that is present and is not one line of 1 to `chars_max` characters.
 pub(crate) fn text_if_any(
     pointer: &str,
     value: Option<&String>,
@@ -259,12 +261,13 @@ pub(crate) fn text_if_any(
     value.map_or(Ok(()), |value| text(pointer, value, chars_max))
 }
 
-/// Checks the size of sealed credentials. A chain of certificates with its key has a few KiB.
+/// Refuses encrypted credentials that are empty or larger than 64 KiB. That leaves room for a
+/// certificate chain with its key, which has a few KiB.
 pub(crate) fn credentials(sealed: &Sealed) -> Result<(), Refusal> {
     require((1..=64 * 1024).contains(&sealed.0.len()), "/sealed", "out_of_range")
 }
 
-/// Refuses with `version_mismatch` unless the row has the version that the editor saw.
+/// Refuses with `version_mismatch` if `if_version` is given and differs from the row's version.
 pub(crate) fn version(row: RowStamp, if_version: Option<u64>) -> Result<(), Refusal> {
     let current = row.version;
     if if_version.is_some_and(|seen| seen != current) {

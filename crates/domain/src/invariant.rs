@@ -234,7 +234,8 @@ impl Check {
         }
     }
 
-    /// Initialises the sums of a pool, before its movements and orders are added.
+    /// Initialises a pool's stock sums from the totals of its archived rows, before the remaining
+    /// movements and orders are added.
     fn carry_forward(&mut self, carried: &CarryForward) {
         let sums = PoolSums {
             available: carried.opening.available.into(),
@@ -459,7 +460,8 @@ impl Check {
         *count = count.saturating_add(1);
     }
 
-    /// Checks W3: a draw report's counts match its places, and its free units match the pool.
+    /// Records a violation of invariant W3 unless a draw report's counts match its places and,
+    /// while the draw is serving entrants, its free units match the pool.
     fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
             PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));

@@ -21,7 +21,9 @@ pub(super) struct Pictures {
 }
 
 impl Pictures {
-    /// Uploads the files. Without `--alt`, a picture that is among `current` keeps its text.
+    /// Uploads each `--image` file, and returns the product's new list of pictures. An argument
+    /// that is a picture's id is not uploaded. Without `--alt`, a picture that is among `current`
+    /// keeps its alt text.
     pub(super) async fn upload(
         self,
         client: &Client,

@@ -11,8 +11,9 @@ use firstcome_terminal::output::{Cell as _, Format, cells, table_of};
 /// The other shop is asked for each SKU, at its own pace.
 const RESPONSE_TIME: Duration = Duration::from_secs(185);
 
-/// Tests the checkout of sale `id` in the other shop, and prints the findings. With `order`, the
-/// test also creates a real order there.
+/// Tests whether buyers of sale `id` can pay in the seller's external shop, and prints the
+/// findings. With `order`, the test also creates a real order there. Returns `Exit::Refused` if the
+/// test fails.
 pub(super) async fn run(
     client: Client,
     id: &str,

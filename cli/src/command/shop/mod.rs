@@ -73,7 +73,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// The profile; `None` from a cluster that is too old to have one.
+/// Fetches the shop's profile. Returns `None` if the cluster is too old to have one.
 pub(super) async fn profile(client: &Client) -> anyhow::Result<Option<ShopBody>> {
     let shop = client.send(op::get_shop()).await?;
     if shop.status == StatusCode::NOT_FOUND || shop.has_code(Code::FeatureUnavailable) {

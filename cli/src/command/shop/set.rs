@@ -58,7 +58,8 @@ struct Rule {
 }
 
 impl Changes {
-    /// Reads the files, uploads the logo, and returns the body of the request.
+    /// Builds the JSON body that updates the shop's profile, reading the files of the legal pages
+    /// and uploading the logo and cover. `shop` supplies the default currency of shipping fees.
     pub(super) async fn body(self, client: &Client, shop: &ShopBody) -> anyhow::Result<Value> {
         let mut all = self.fields;
         if !self.shipping.is_empty() {
@@ -101,7 +102,8 @@ impl Rule {
     }
 }
 
-/// Moves a field such as `seller.email` into its object.
+/// Turns dotted keys such as `seller.email` into nested JSON objects. Fails if the outer key is
+/// also given with a value that is not an object.
 fn nested(flat: Map<String, Value>) -> Result<Map<String, Value>, ExitError> {
     let (inner, outer): (Vec<_>, Vec<_>) = flat.into_iter().partition(|it| it.0.contains('.'));
     let mut body: Map<_, _> = outer.into_iter().collect();
@@ -115,7 +117,8 @@ fn nested(flat: Map<String, Value>) -> Result<Map<String, Value>, ExitError> {
     Ok(body)
 }
 
-/// Parses a change such as `url=https://shop.example`. Which names there are is up to the API.
+/// Parses a change such as `url=https://shop.example` into the field's name and JSON value. The API
+/// checks whether the field exists.
 fn parse_change(text: &str) -> Result<(String, Value), &'static str> {
     let change = text.split_once('=').filter(|(name, _)| !name.is_empty());
     let (name, value) =

@@ -129,7 +129,8 @@ impl<'a> Host<'a> {
     }
 
     /// Drains the node, replaces its program and unit, and restarts it. Rolls back if the new
-    /// program exits, unless the upgrade is already finalized.
+    /// program exits, unless the upgrade is already finalized. Asks for confirmation instead of
+    /// draining if the restart will interrupt the shop.
     async fn upgrade(&self, args: &Args) -> anyhow::Result<()> {
         let running = unit::running_program(self.name);
         let old_program = running.unwrap_or_else(|| self.old_path.clone().into());
@@ -193,8 +194,8 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Saves the installed program and systemd unit for a rollback. Keeps an earlier run's copies
-    /// if the installed program is already the running one.
+    /// Saves `old_program` and the installed systemd unit for a rollback. Keeps an earlier run's
+    /// copies if `old_program` is already identical to this program.
     fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
         let [saved_program, saved_unit] = previous_files();
         if !old_program.exists()
@@ -235,7 +236,9 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Restores the old program and unit, and returns a sentence for the operator about the result.
+    /// Tries to restore the saved program and systemd unit and to restart the node, and returns a
+    /// sentence for the operator about the result. Reinstalls the new program if the old one
+    /// refuses the upgraded data.
     async fn roll_back(&self) -> anyhow::Result<String> {
         let [saved_program, saved_unit] = previous_files();
         if program::is_packaged(&self.path) {
@@ -283,7 +286,8 @@ fn previous_files() -> [PathBuf; 2] {
     ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
 }
 
-/// Fails if this program is older than the host's, or cannot run a cluster at this feature level.
+/// Fails if this program does not support the cluster's feature level `level` or, unless
+/// `allows_downgrade`, is an older release than `old_program`.
 fn require_newer(
     old_program: &Path,
     level: Option<u16>,
@@ -305,8 +309,8 @@ fn require_newer(
     )))
 }
 
-/// Returns the sort key of a release number. A test build that simulates a later release sorts
-/// after the release that it is built from.
+/// Returns the sort key of a release: its version numbers, and whether it ends in `-next`. Such a
+/// test build simulates a later release, so it sorts after the release that it is built from.
 fn release_order(release: &str) -> (Vec<u32>, bool) {
     let numbers = release.split('-').next().unwrap_or_default().split('.');
     (numbers.map_while(|it| it.parse().ok()).collect(), release.ends_with("-next"))

@@ -26,7 +26,9 @@ pub(super) struct Evidence {
 }
 
 /// Verifies a draw, and reports the result of each check. Checks whose data the draw has not
-/// published yet are skipped.
+/// published yet are skipped. `list` holds the entries' leaf hashes, `reported` the shop's
+/// published outcome, and `evidence` what the user supplied, such as receipts and earlier
+/// documents.
 pub(super) fn check(
     draw: &Document,
     list: &[Hash],

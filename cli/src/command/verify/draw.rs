@@ -110,8 +110,9 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     Ok(verdict.exit(&reports, args.strict))
 }
 
-/// Fails unless one of `sales` is the sale of one of `documents`. `what` names the input file,
-/// which would look verified if it were silently ignored.
+/// Fails unless at least one of `documents` is the draw of a sale in `sales`. The error names
+/// `what`, the input file that `sales` came from. If that file were silently ignored, it would seem
+/// verified.
 fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result<(), ExitError> {
     if documents.iter().any(|document| sales.contains(&document.sale)) {
         return Ok(());

@@ -30,7 +30,8 @@ const JSON_BYTES_MAX: usize = 1 << 20;
 /// Of a list that has to be decoded in one piece: 5 million leaves in UTF-16.
 const ENCODED_BYTES_MAX: u64 = 640 << 20;
 
-/// The draw documents that a path names: itself, or those in a directory.
+/// Returns the draw document files at `path`: the path itself if it is not a directory, else the
+/// document in that directory, else those in its subdirectories. Fails if a directory has none.
 pub(super) fn document_paths(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         return Ok(vec![path.to_owned()]);
@@ -80,7 +81,8 @@ pub(super) fn receipt(file: &Path) -> anyhow::Result<Receipt> {
     })
 }
 
-/// The outcome that was saved beside a draw document with this many entries.
+/// Loads the draw outcome and the places saved beside the file `document`. The draw's number of
+/// `entries` limits how much is read. The inner error says that no outcome was saved.
 pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported> {
     let [file, list] = [OUTCOME, PLACES].map(|name| document.with_file_name(name));
     if !file.exists() {
@@ -209,7 +211,8 @@ fn folders(directory: &Path, documents: &[Document]) -> impl Iterator<Item = Pat
     })
 }
 
-/// Writes a file whole, or not at all.
+/// Atomically creates or replaces `file` with what `content` writes, creating its directory if
+/// needed.
 fn write_whole(
     file: &Path,
     content: impl FnOnce(&mut dyn io::Write) -> io::Result<()>,

@@ -68,7 +68,8 @@ fn too_long() -> io::Error {
     io::Error::new(io::ErrorKind::FileTooLarge, why)
 }
 
-/// The root that an inclusion proof leads to; `None` if its length does not fit the index.
+/// Computes the Merkle root from the leaf at `index` and its inclusion proof `path`, in a tree of
+/// `entries` leaves. Returns `None` if the index is out of range or the proof has the wrong length.
 pub(super) fn climb(leaf: &Hash, index: u32, entries: u32, path: &[Hash]) -> Option<Hash> {
     if entries <= 1 {
         return (index < entries && path.is_empty()).then(|| leaf_hash(leaf));

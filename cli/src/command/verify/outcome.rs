@@ -149,15 +149,15 @@ impl Outcome {
             .collect()
     }
 
-    /// Returns what happened to the entrant at `place` in the draw, or `None` if their turn has not
-    /// come.
+    /// Returns what happened to the entrant at `place`, or `None` if the draw has not reached that
+    /// place.
     pub(super) fn fate(&self, place: u32) -> Option<Fate> {
         self.places.get(place as usize).map(|it| it.fate.clone())
     }
 }
 
-/// Describes to a buyer what happened to their place in the draw. `None` means that their turn has
-/// not come.
+/// Describes to a buyer what happened to their place in the draw. `fate` is `None` if the draw has
+/// not reached that place.
 pub(super) fn own_place(fate: Option<&Fate>) -> &str {
     match fate {
         None => "it has not had its turn",

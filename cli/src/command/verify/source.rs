@@ -34,7 +34,8 @@ pub(super) enum Source {
 
 impl Source {
     /// Decides whether `text` names a sale in a shop (a URL or id) or saved files. An existing path
-    /// always means files.
+    /// always means files. `leaves` overrides the file of leaf hashes, and is only allowed with a
+    /// single document file.
     pub(super) fn of(text: &str, leaves: Option<&Path>, remote: &Remote) -> anyhow::Result<Self> {
         let path = Path::new(text);
         let usage = |message: &str| Err(ExitError::new(Exit::Usage, message).into());

@@ -10,7 +10,7 @@ use super::{
     StockAccount,
 };
 
-/// The id of a pool: that of its product or sale.
+/// Returns the id of a pool: that of its product or sale.
 pub fn pool_text(pool: PoolId) -> String {
     match pool {
         PoolId::Product(id) => id.to_string(),
@@ -18,13 +18,15 @@ pub fn pool_text(pool: PoolId) -> String {
     }
 }
 
-/// Reads the id of a pool.
+/// Parses a sale's or a product's id as the id of its stock pool. Returns `None` for any other
+/// text.
 pub fn pool_of(text: &str) -> Option<PoolId> {
     let sale = text.parse().map(PoolId::Sale).ok();
     sale.or_else(|| text.parse().map(PoolId::Product).ok())
 }
 
-/// The derived status of a product.
+/// Returns a product's availability: discontinued, else out of stock if `pool` has no available
+/// units, else available.
 pub fn status_word(discontinued: bool, pool: &Pool) -> Availability {
     if discontinued {
         Availability::Discontinued

@@ -9,8 +9,9 @@ use crate::outcome::Refusal;
 use crate::sale::row::Sale;
 use crate::view::View;
 
-/// Returns the buyer's code if the sale needs one. Refuses with `access_code_invalid` unless the
-/// code belongs to this sale and has a use left.
+/// Validates the hash of the access code that the buyer presented (`shown`), and returns it without
+/// taking a use. Returns `None` if the sale needs no code. Refuses with `access_code_invalid`
+/// unless the code belongs to this sale and has a use left.
 pub(crate) fn require<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
@@ -50,8 +51,9 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, cha
     }
 }
 
-/// Until the freeze, reserves a use for an account that leaves a draw (1), or takes the reserved
-/// use when the account enters again (-1).
+/// Reserves a use of an access code for a customer who leaves a draw (`change` is 1), or ends that
+/// reservation when they enter again (-1). Does nothing without a code, or once the sale has opened
+/// or closed.
 pub(crate) fn keep<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,

@@ -107,6 +107,7 @@ fn update<V: View>(
 }
 
 /// Removes an address. If it was the default, the oldest remaining address becomes the default.
+/// Waitlist entries that refer to the removed address keep a copy of it.
 fn remove<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -133,7 +134,8 @@ fn require_fits(body: &Sealed) -> Result<(), Refusal> {
     field::require(body.0.len() <= SEALED_BYTES_MAX, "", "too_long")
 }
 
-/// The customer's address of this id and version. Another customer's is not found.
+/// Loads one of the customer's saved addresses. Refuses if they have none with this id, or if
+/// `if_version` is given and differs from its version.
 fn load<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -154,8 +156,8 @@ fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default:
     }
 }
 
-/// Returns the customer's addresses, oldest first. Neither the sweep nor the catch-up changes
-/// addresses, so the rows before the decision are current.
+/// Returns the ids of the customer's saved addresses, oldest first, as of before this decision.
+/// Timers never change addresses, so the list is current when a command starts.
 fn own<V: View>(draft: &Draft<'_, V>, customer: UserId) -> Vec<AddressId> {
     let first = (customer, REVISIONS.0, AddressId::new(0));
     let last = (customer, REVISIONS.1, AddressId::new(u128::MAX));

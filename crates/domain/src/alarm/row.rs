@@ -60,7 +60,8 @@ impl AlarmMails {
         !self.all.iter().any(|it| it.is_about(text) && now < it.mailed_at.plus(REPEAT_AFTER_MS))
     }
 
-    /// Returns the entry with this number, unless a later mail has replaced it.
+    /// Returns the record of the mailed alarm with this number, or `None` if there is none, as
+    /// after a later mail has replaced it.
     pub fn find(&self, number: u64) -> Option<&MailedAlarm> {
         self.all.iter().find(|it| it.number == number)
     }

@@ -71,9 +71,9 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ApiKeyCreate) -> Result<D
     })))
 }
 
-/// Returns the current role and scopes of a key, or why it has none. `owner` is the row of its
-/// owner. The API calls this for every request, and [`decide`](crate::decide::decide) again for
-/// every command.
+/// Returns the current role of an API key's `owner`, and the key's scopes. Refuses if the key is
+/// missing or expired, or its owner is missing or inactive. The API calls this for every request,
+/// and [`decide`](crate::decide::decide) again for every command.
 pub fn granted(
     key: Option<&ApiKey>,
     owner: Option<&User>,

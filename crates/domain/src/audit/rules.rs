@@ -155,8 +155,9 @@ pub(crate) fn require_reason(reason: &Sealed) -> Result<(), Refusal> {
     field::require((1..=SEALED_BYTES_MAX).contains(&reason.0.len()), "/reason", "required")
 }
 
-/// Adds an entry for a staff command, a membership change, or a change of a second factor.
-/// Customers' own actions appear in the events instead.
+/// Appends an entry to the audit log for a staff command, a change of cluster membership, or a
+/// change of a second factor. Does nothing for other commands: customers' own actions appear in the
+/// events instead.
 pub(crate) fn record<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

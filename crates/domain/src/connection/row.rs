@@ -38,7 +38,7 @@ impl Service {
         }
     }
 
-    /// The name in the API.
+    /// Returns the name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Stripe => "stripe",

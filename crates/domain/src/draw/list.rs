@@ -19,12 +19,13 @@ pub fn tree_of(view: &impl View, sale: SaleId) -> impl Tree {
     Leaves(move |index| view.get::<DrawLeaf>((sale, index)))
 }
 
-/// The draw of a sale, if it has one.
+/// Returns the draw of a sale, if it has one.
 pub(crate) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<Arc<Draw>> {
     sale.extra.admission.draw.as_ref().and_then(|_| draft.get::<Draw>(sale.id))
 }
 
-/// Adds a leaf for a customer's first entry.
+/// Enters a customer in a draw for the first time: appends their entry's leaf to the Merkle tree,
+/// counts it, and stores and returns their `Entrant` row.
 pub(crate) fn add<V: View>(
     draft: &mut Draft<'_, V>,
     draw: &Draw,
@@ -44,8 +45,8 @@ pub(crate) fn add<V: View>(
     })
 }
 
-/// Creates or deletes a sale's draw to match its admission settings, and freezes the list if the
-/// sale has opened.
+/// Creates or deletes a sale's draw to match its admission settings. Once the sale has opened,
+/// freezes the list of entries by storing its Merkle root, and starts the draw's report.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     let row = draft.get::<Draw>(sale.id);
     if sale.extra.admission.draw.is_none() || sale.is_parent() {
@@ -63,8 +64,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
     }
 }
 
-/// Adds `change` (1 or -1) to the number of entries for `quantity` units that the cursor of the
-/// pool's draw has not reached.
+/// Adds `change` (1 or -1) to the draw's count of entries that want `quantity` units and whose
+/// place it has not reached yet. Does nothing for a product's pool.
 pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));
@@ -74,7 +75,7 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u
     draft.put(draw);
 }
 
-/// Whether anybody has entered the draw of a sale, or of one of its variants.
+/// Returns whether anybody has entered the draw of a sale, or of one of its variants.
 pub(crate) fn is_entered<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> bool {
     sale.sales_with_stock().any(|id| draft.get::<Draw>(id).is_some_and(|draw| draw.entries > 0))
 }

@@ -50,7 +50,7 @@ impl Chain {
         u64::try_from(since_ms).unwrap_or(0).div_ceil(self.period_ms()).saturating_add(1)
     }
 
-    /// Returns the time of a round.
+    /// Returns when the randomness beacon publishes this round.
     pub fn time_of(&self, round: u64) -> Millis {
         let since_ms = round.saturating_sub(1).saturating_mul(self.period_ms());
         self.genesis.plus(i64::try_from(since_ms).unwrap_or(i64::MAX))

@@ -24,7 +24,7 @@ pub enum DrawState {
 }
 
 impl DrawState {
-    /// The name in the API.
+    /// Returns the name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Collecting => "collecting",
@@ -55,7 +55,7 @@ pub struct Draw {
 }
 
 impl Draw {
-    /// A draw that nobody has entered.
+    /// Returns a draw that nobody has entered.
     pub const fn new(sale: SaleId) -> Self {
         let unreached = BTreeMap::new();
         Self {
@@ -83,17 +83,19 @@ impl Draw {
         Some(Shuffle::new(shuffle::seed(self.sale, &self.root?, &self.randomness?), self.entries))
     }
 
-    /// Returns how many waiting entries the cursor has not reached.
+    /// Returns the number of waiting entries whose place the draw has not reached yet.
     pub fn unreached_total(&self) -> u32 {
         self.unreached.values().copied().fold(0, u32::saturating_add)
     }
 
-    /// Whether a [rank](crate::waitlist::WaitlistEntry::rank) is a place that the cursor went past.
+    /// Returns whether the draw has already processed the place that this waitlist
+    /// [rank](crate::waitlist::WaitlistEntry::rank) stands for.
     pub(crate) fn has_passed(&self, rank: Revision) -> bool {
         rank.get() < self.cursor.into()
     }
 
-    /// Returns whether an entry that the cursor has not reached wants at most this many units.
+    /// Returns whether any waiting entry whose place the draw has not reached wants at most `units`
+    /// units.
     pub(crate) fn has_fitting(&self, units: u8) -> bool {
         self.unreached.keys().next().is_some_and(|least| *least <= u32::from(units))
     }

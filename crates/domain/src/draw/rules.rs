@@ -61,7 +61,9 @@ impl Rule for DrawThrow {
 }
 
 impl DrawThrow {
-    /// Returns the command's randomness, if it matches what the sale announced.
+    /// Returns the draw's randomness: the hash of the beacon's signature, or the revealed local
+    /// secret. Refuses if the round or the secret does not match what the sale announced. The
+    /// signature is not verified here.
     fn randomness(&self, sale: &Sale) -> Result<Hash, Refusal> {
         let plan = sale.extra.admission.draw.as_ref();
         let plan = plan.ok_or_else(|| field::invalid("/sale", "invalid"))?;

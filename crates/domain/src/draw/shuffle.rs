@@ -10,7 +10,8 @@ const ROUNDS: u8 = 90;
 /// Positions that one hash has a bit for.
 const BLOCK: u32 = 256;
 
-/// Returns the seed of one draw.
+/// Computes a draw's shuffle seed by hashing the sale's id, the Merkle root of its entries and the
+/// randomness.
 pub fn seed(sale: SaleId, root: &Hash, randomness: &Hash) -> Hash {
     let hash = Sha256::new_with_prefix("firstcome.draw.v1").chain_update(sale.to_string());
     hash.chain_update(root).chain_update(randomness).finalize().into()
@@ -26,7 +27,7 @@ pub struct Shuffle {
 }
 
 impl Shuffle {
-    /// The permutation that a seed gives.
+    /// Creates the pseudorandom permutation of `0..entries` that `seed` determines.
     pub fn new(seed: Hash, entries: u32) -> Self {
         let pivot = |round: u8| {
             let hash: Hash = Sha256::new_with_prefix(seed).chain_update([round]).finalize().into();
@@ -36,17 +37,20 @@ impl Shuffle {
         Self { seed, entries, rounds: (0..ROUNDS).filter_map(pivot).collect() }
     }
 
-    /// The place of an index, which must be below `entries`. Place 0 is served first.
+    /// Returns the shuffled position of the entry at `index`, which must be below `entries`. Place
+    /// 0 is served first.
     pub fn place_of(&self, index: u32) -> u32 {
         self.rounds.iter().fold(index, |at, round| self.step(at, *round))
     }
 
-    /// The index at a place, which must be below `entries`.
+    /// Returns the original index of the entry that is shuffled to `place`, which must be below
+    /// `entries`.
     pub fn index_at(&self, place: u32) -> u32 {
         self.rounds.iter().rfold(place, |at, round| self.step(at, *round))
     }
 
-    /// The place of every index, with one hash per round for 256 of them.
+    /// Returns the shuffled position of every entry, by original index. This is faster than calling
+    /// `place_of` for each, because 256 entries share one hash per round.
     pub fn places(&self) -> Vec<u32> {
         let mut places: Vec<u32> = (0..self.entries).collect();
         for &(round, pivot) in &self.rounds {

@@ -15,19 +15,20 @@ pub fn leaf(entry: WaitlistEntryId, salt: &[u8; 32]) -> Hash {
     Sha256::new_with_prefix(entry.to_string()).chain_update(salt).finalize().into()
 }
 
-/// The hash of a tree of one leaf.
+/// Computes the Merkle hash of a leaf: the SHA-256 of a 0 byte and the leaf.
 pub fn leaf_hash(leaf: &Hash) -> Hash {
     Sha256::new_with_prefix([0]).chain_update(leaf).finalize().into()
 }
 
-/// The hash of a tree of two subtrees.
+/// Computes the Merkle hash of an inner node: the SHA-256 of a 1 byte and its children's hashes.
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new_with_prefix([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
 /// A tree whose full subtrees are stored. Each function gives `None` if one of them is missing.
 pub trait Tree {
-    /// The hash of the `2^height` leaves that end with index `last`.
+    /// Returns the Merkle hash of the `2^height` leaves that end with index `last`, or `None` if it
+    /// is not stored.
     fn subtree(&self, last: u32, height: u32) -> Option<Hash>;
 
     /// Returns the hashes of the subtrees that a new leaf at `index` completes, from height 1 up.
@@ -42,12 +43,13 @@ pub trait Tree {
         (0..index.trailing_ones()).map(join).collect()
     }
 
-    /// The hash of the first `entries` leaves.
+    /// Returns the Merkle root of the first `entries` leaves, or `None` if a subtree is missing.
     fn root(&self, entries: u32) -> Option<Hash> {
         if entries == 0 { Some(Sha256::digest([]).into()) } else { self.range(0, entries) }
     }
 
-    /// The inclusion proof of an index among the first `entries` leaves, from the leaf up.
+    /// Returns the inclusion proof of leaf `index` among the first `entries` leaves: the sibling
+    /// hashes from the leaf up. Returns `None` if a subtree is missing.
     fn path(&self, index: u32, entries: u32) -> Option<Vec<Hash>> {
         let (mut start, mut end, mut path) = (0, entries, Vec::new());
         while let Some(middle) = split(start, end) {
@@ -63,7 +65,8 @@ pub trait Tree {
         Some(path)
     }
 
-    /// The hash of the leaves `start..end`, which must be a subtree.
+    /// Returns the Merkle hash of the leaves `start..end`, which must form a subtree. Returns
+    /// `None` if the range is empty or a stored hash is missing.
     fn range(&self, start: u32, end: u32) -> Option<Hash> {
         let width = end.checked_sub(start)?;
         if width.is_power_of_two() {
@@ -74,7 +77,7 @@ pub trait Tree {
     }
 }
 
-/// Where the right subtree of the leaves `start..end` begins; `None` for fewer than two.
+/// Returns where the right subtree of the leaves `start..end` begins; `None` for fewer than two.
 fn split(start: u32, end: u32) -> Option<u32> {
     let height = end.checked_sub(start)?.checked_sub(1)?.checked_ilog2()?;
     start.checked_add(1_u32 << height)
@@ -91,7 +94,8 @@ pub fn root_of(leaves: &[Hash]) -> Hash {
     }
 }
 
-/// Returns the leaf of a place in a draw's report.
+/// Computes the Merkle leaf of a place in a draw's report by hashing its number, quantity and
+/// status (`fate`).
 pub fn place_leaf(place: u32, quantity: u32, fate: &str) -> Hash {
     let hash = Sha256::new_with_prefix(place.to_be_bytes()).chain_update(quantity.to_be_bytes());
     hash.chain_update(fate).finalize().into()

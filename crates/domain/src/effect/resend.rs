@@ -37,7 +37,9 @@ impl Rule for MailResend {
     }
 }
 
-/// The mail of an effect if staff can send it again now, or why they cannot.
+/// Returns the mail of an outbox entry if staff can send it again now. Refuses unless it has failed
+/// and is still useful: an expired code is not, nor is a notice about a waitlist order that no
+/// longer awaits payment.
 pub fn resendable<'e>(
     view: &impl View,
     effect: &'e Effect,

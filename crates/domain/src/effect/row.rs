@@ -57,7 +57,7 @@ pub struct PaymentCall {
 
 impl PaymentCall {
     /// Returns the index key prefix under which a provider's calls of one kind are queued. Calls of
-    /// level 1 name no provider.
+    /// feature level 1 name no provider.
     pub fn queue(provider: Option<Provider>, kind: CallKind) -> (u8, u8) {
         (provider.map_or(u8::MAX, Provider::number), kind.number())
     }
@@ -255,7 +255,8 @@ impl Effect {
         }
     }
 
-    /// Returns why the effect's last attempt failed, if the cause affects every mail.
+    /// Returns the problem with the mail relay's account or server that made the last attempt fail.
+    /// Returns `None` if no attempt failed, or the cause concerned only this mail.
     pub fn hold(&self) -> Option<MailBlocker> {
         MailBlocker::of(self.last_code.as_deref()?)
     }

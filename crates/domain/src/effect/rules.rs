@@ -52,20 +52,22 @@ impl Rule for EffectReport {
     }
 }
 
-/// Notifies a user by mail.
+/// Queues a notice to be mailed to a user, regardless of their daily mail limit.
 pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: Notice) {
     let id = EffectId::new(draft.new_id());
     mail(draft, id, Mail::Notice { user, notice });
 }
 
-/// Notifies every admin who was not `told` already.
+/// Queues a mail to every active admin who is not in `told`.
 pub(crate) fn notify_admins<V: View>(draft: &mut Draft<'_, V>, what: AdminNotice, told: &[UserId]) {
     for admin in active_admins(draft.base()).into_iter().filter(|id| !told.contains(id)) {
         notify(draft, admin, Notice::Admin(what));
     }
 }
 
-/// Notifies the customer of their order's new status, if they have an account to write to.
+/// Queues a mail about the order's new status, if its customer has an account. None is sent for
+/// `PaymentPending`, `ReturnRequested` or `Confirmed`, for shipping steps without a parcel, or
+/// after payment in the external shop.
 pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     let status = order.status;
     let is_notifiable = match status {
@@ -88,7 +90,8 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
     }
 }
 
-/// Tells the customer of another change of their order. Level 1 has no such mails.
+/// Queues a mail to the customer about a change of their order other than a new status. Does
+/// nothing at feature level 1.
 pub(crate) fn notify_of_change<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -104,7 +107,8 @@ fn notify_about<V: View>(draft: &mut Draft<'_, V>, order: &Order, notice: Notice
     notify_within(draft, order.customer, notice, cap::of(order, notice));
 }
 
-/// Notifies a customer who has an account to write to, within their daily limit.
+/// Queues a mail to a customer, and counts it against their daily limit. Does nothing if mails are
+/// suppressed, they have no account, or the limit is reached.
 pub(crate) fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice) {
     notify_within(draft, customer, notice, Cap::Counted);
 }
@@ -117,7 +121,8 @@ fn notify_within<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: No
     }
 }
 
-/// Whether a customer gets mail. One who is blocked is still told what becomes of their orders.
+/// Returns whether a customer has an account that mail can be sent to. With `Feature::Mailings`, a
+/// blocked one counts too, so that they learn what becomes of their orders.
 pub(crate) fn has_account<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
     let user = draft.get::<User>(customer).filter(|user| user.account.is_some());
     user.is_some_and(|user| user.is_active() || draft.has(Feature::Mailings))
@@ -137,8 +142,8 @@ pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
     }
 }
 
-/// Cleans up a failed effect in two steps: erases a letter's sealed content if it still has any,
-/// and otherwise deletes the row.
+/// Cleans up a failed outbox entry. A mail that still has encrypted content loses that content, and
+/// is scheduled for later deletion. Any other entry is deleted now.
 pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
     if let Some(effect) = draft.get::<Effect>(id)
         && let Work::Mail(Mail::Letter { sealed, expires_at }) = &effect.work
@@ -151,8 +156,8 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
     }
 }
 
-/// Queues a call to a payment provider, replacing any earlier call for the same payment. It is
-/// retried until it succeeds.
+/// Queues a call to a payment provider, due after `wait_ms`, replacing any earlier call for the
+/// same payment. It is retried until it succeeds.
 pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms: i64) {
     let id = EffectId::new(call.payment.get());
     add(draft, id, Work::Payment(call), Millis::MAX);
@@ -184,7 +189,7 @@ pub(crate) fn begun_at<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) ->
     if let Work::Payment(call) = &effect.work { call.begun_at } else { None }
 }
 
-/// Removes a payment's pending call.
+/// Deletes a payment's pending provider call from the outbox.
 pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
     draft.delete::<Effect>(EffectId::new(payment.get()));
 }
@@ -203,7 +208,8 @@ fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: 
 }
 
 /// Records that an attempt to send a mail or call a provider has begun, succeeded or failed. A sent
-/// mail leaves the outbox. A duplicate result changes nothing.
+/// mail leaves the outbox. A failure schedules a retry, or marks a mail as failed for good. A
+/// duplicate result changes nothing.
 fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<Done, Refusal> {
     let now = draft.now();
     let effect = draft.get::<Effect>(command.id);

@@ -13,7 +13,7 @@ use crate::view::View;
 const KEY_MIN: EmailCodeKey = (0, [0; 32]);
 const KEY_MAX: EmailCodeKey = (u8::MAX, [u8::MAX; 32]);
 
-/// Returns whether the mail of a live code is still to be sent.
+/// Returns whether the mail of any valid code in `row` is still waiting in the outbox.
 pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -> bool {
     let now = draft.now();
     let mut mails = row.codes.iter().filter(|code| code.is_live(now)).filter_map(|code| code.mail);

@@ -20,9 +20,10 @@ use crate::view::View;
 /// A code is not sent with less time than this to type it.
 const TIME_TO_TYPE_MS: i64 = 60 * 1000;
 
-/// Queues a code. For a sign-up or a change of address, an address that has an account gets a notice
-/// instead; for a password reset, an address without an account gets nothing. The outcome is the same
-/// in all cases. An existing proof stays valid, because anybody can request a code.
+/// Issues a verification code and queues its mail, or refuses if the address is rate limited. For a
+/// sign-up or a change of address, an address with an account gets a notice instead; for a password
+/// reset, one without an account gets nothing. The outcome is the same in these cases. An earlier
+/// proof of the address stays valid, because anybody can request a code.
 pub(crate) fn request<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
@@ -30,8 +31,10 @@ pub(crate) fn request<V: View>(
     request_for(draft, command, command.email)
 }
 
-/// Handles a request for a code to `address`, like `request`. The rate limit is counted under
-/// `command.email`, which several addresses may share.
+/// Issues a verification code for `address` and queues its mail, or refuses if the rate limit is
+/// reached. The limit is counted under `command.email`, which several addresses may share. An
+/// account's sign-in code may be sent despite that refusal, so that strangers cannot lock its owner
+/// out.
 pub(crate) fn request_for<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
@@ -132,9 +135,9 @@ impl Request<'_> {
         draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
     }
 
-    /// Returns whether the request that was counted last was for this address too, and its mail
-    /// still waits. A code sent beyond the mailbox's limit is ignored here, or the count would
-    /// reveal the account.
+    /// Returns whether the last request that counted towards the rate limit was for the same
+    /// address, and its mail is still unsent. Codes issued beyond that limit are ignored: only
+    /// accounts get them, so they would reveal that one exists.
     fn is_repeat<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let counted_at = self.before.as_ref().map(|row| row.sent_at);
         self.issued(draft).is_some_and(|row| {
@@ -174,8 +177,9 @@ impl Request<'_> {
         });
     }
 
-    /// Issues a code by the rule below level 4: it replaces the previous code, and expires ten
-    /// minutes from now.
+    /// Stores a code that replaces the previous one and expires in ten minutes, with the rate limit
+    /// counters `sends`, and queues its mail. If the address must not get a code, its owner may get
+    /// a notice instead. Used below feature level 4.
     fn replace<V: View>(&self, draft: &mut Draft<'_, V>, sends: Sends) {
         let (command, now) = (self.command, draft.now());
         // A code that is not sent expires at once, but the request still counts.

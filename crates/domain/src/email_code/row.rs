@@ -99,7 +99,7 @@ pub struct EmailCode {
 pub type EmailCodeKey = (u8, [u8; 32]);
 
 impl EmailCode {
-    /// The key of an address and a purpose.
+    /// Returns the row key for a code's purpose and a hashed e-mail address.
     pub const fn key_of((purpose, email): (CodePurpose, EmailIndex)) -> EmailCodeKey {
         let place = match purpose {
             CodePurpose::SignUp => 0,
@@ -149,13 +149,15 @@ impl EmailCode {
         constant_time_eq(&self.mac, mac)
     }
 
-    /// Whether the token with this hash proves the address.
+    /// Returns whether `hash` matches the unexpired token that was issued when this e-mail address
+    /// was verified.
     pub fn proves(&self, hash: &[u8; 32], now: Millis) -> bool {
         self.proof
             .is_some_and(|proof| now < proof.expires_at && constant_time_eq(&proof.hash, hash))
     }
 
-    /// When the row can be dropped.
+    /// Returns when the row can be deleted: once its code, its proof of verification and its rate
+    /// limit period have all expired.
     pub fn over_at(&self) -> Millis {
         let proof = self.proof.map_or(self.expires_at, |proof| proof.expires_at);
         proof.max(self.expires_at).max(self.sends().over_at())

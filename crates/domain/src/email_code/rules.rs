@@ -71,7 +71,8 @@ fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Res
     Ok(Done::Accepted)
 }
 
-/// Voids the codes or links of an address, and its proof.
+/// Deletes the codes, the proof of verification and the request counters stored for this purpose
+/// and e-mail address, and cancels the unsent mails of its issued codes.
 pub(crate) fn revoke<V: View>(draft: &mut Draft<'_, V>, sent_for: (CodePurpose, EmailIndex)) {
     let (key, now) = (EmailCode::key_of(sent_for), draft.now());
     if draft.get::<EmailCode>(key).is_some() {

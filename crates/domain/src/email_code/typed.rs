@@ -20,13 +20,14 @@ pub struct TypedCode {
 }
 
 impl TypedCode {
-    /// Describes a code entered for an address that has its own rate limit.
+    /// Creates the value for checking a code that a user entered for `address`, given the code's
+    /// MAC. Use this if code requests are rate limited under that same address.
     pub const fn of(purpose: CodePurpose, address: EmailIndex, mac: [u8; 32]) -> Self {
         Self::counted_under(purpose, address, address, mac)
     }
 
-    /// Describes a code entered for `address`, whose requests are rate limited under the hash
-    /// `counted`.
+    /// Creates the value for checking a code that a user entered for `address`, given the code's
+    /// MAC. `counted` is the address hash under which code requests are rate limited.
     pub const fn counted_under(
         purpose: CodePurpose,
         counted: EmailIndex,
@@ -49,14 +50,15 @@ impl TypedCode {
         self.is_among(counted.as_deref(), issued.as_deref(), draft.now())
     }
 
-    /// Checks whether the entered code matches a valid code in `old` (from below level 4) or in
-    /// `issued`.
+    /// Checks whether the entered code matches a valid code in `old` (from below feature level 4)
+    /// or in `issued`.
     fn is_among(&self, old: Option<&EmailCode>, issued: Option<&IssuedCodes>, now: Millis) -> bool {
         old.is_some_and(|row| row.is_live(now) && row.matches(&self.mac))
             || issued.is_some_and(|row| row.codes.iter().any(|code| code.accepts(&self.mac, now)))
     }
 
-    /// Refuses a wrong code. That counts against every live code of the address, on all nodes.
+    /// Refuses with `CodeInvalid` unless the entered code is valid. A wrong code costs every valid
+    /// code of the address one attempt, on all nodes. A right code is not used up.
     pub(crate) fn require<V: View>(&self, draft: &mut Draft<'_, V>) -> Result<(), Refusal> {
         if self.holds(draft) {
             return Ok(());
@@ -70,7 +72,8 @@ impl TypedCode {
         Err(Refusal::CodeInvalid)
     }
 
-    /// Expires the code. Its row stays, because it counts the requests.
+    /// Expires the stored code that matches the entered one, so that it cannot be used again. Its
+    /// row stays, because it holds the rate limit counters.
     pub(crate) fn use_up<V: View>(&self, draft: &mut Draft<'_, V>) {
         let now = draft.now();
         let old = draft.get::<EmailCode>(self.counted);

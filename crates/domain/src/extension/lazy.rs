@@ -15,8 +15,8 @@ use crate::view::View;
 /// rows are dropped when no order needs them.
 const MISSED_MAX: usize = 1_000;
 
-/// Returns the order with its missed extensions applied; `None` if the stored row is already up to
-/// date.
+/// Returns a copy of an unpaid order with the outstanding extensions of its payment deadline
+/// applied. Returns `None` if the order is up to date, or no longer awaits payment.
 pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     if order.status != Status::PaymentPending {
         return None;
@@ -24,7 +24,8 @@ pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
     with(order, &missed(view, order))
 }
 
-/// Returns the extensions that may not have been applied to the order yet.
+/// Returns the payment deadline extensions granted since the order was placed or last extended, at
+/// most `MISSED_MAX`. Some may not apply to this order.
 fn missed(view: &impl View, order: &Order) -> Vec<Extension> {
     let known = order.extended.unwrap_or_default().max(order.ticket.revision);
     let first = Revision::new(known.get().saturating_add(1));
@@ -42,14 +43,16 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
     longer
 }
 
-/// Returns the order with its hold extended to `end`, and `extended` as its last applied extension.
+/// Returns a copy of the order with its payment deadline and timer set to `end`, and `pay_by_max`
+/// moved by the same amount. `extended` is the revision of the last extension applied.
 pub(crate) fn until(order: &Order, end: Millis, extended: Option<Revision>) -> Order {
     let longer_ms = order.pay_by.map_or(0, |pay_by| end.get().saturating_sub(pay_by.get()));
     let pay_by_max = order.pay_by_max.map(|latest| latest.plus(longer_ms));
     Order { pay_by: Some(end), due_at: Some(end), pay_by_max, extended, ..order.clone() }
 }
 
-/// Applies missed extensions to an unpaid order, before anything else is done with it.
+/// Applies outstanding payment deadline extensions to an unpaid order and writes it, mailing the
+/// buyer if staff granted one. Call this before anything else is done with the order.
 pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     let Some(order) = draft.get::<Order>(id) else { return };
     if order.status != Status::PaymentPending {
@@ -68,7 +71,7 @@ pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-/// Writes an order whose hold was extended, and publishes the event.
+/// Writes an order whose payment deadline was extended, and publishes `order.extended`.
 pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
     let order = draft.put(order);
     if let Some(pay_by) = order.pay_by {
@@ -76,19 +79,21 @@ pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
     }
 }
 
-/// Whether any order is unpaid.
+/// Returns whether any order is unpaid.
 pub fn has_holds(view: &impl View) -> bool {
     oldest_hold(view).is_some()
 }
 
-/// The ticket of the oldest unpaid order.
+/// Returns the revision at which the oldest order that awaits payment was placed, or `None` if
+/// there is none.
 fn oldest_hold(view: &impl View) -> Option<Revision> {
     let first = (Status::PaymentPending, REVISIONS.0, OrderId::new(0));
     let last = (Status::PaymentPending, REVISIONS.1, OrderId::new(u128::MAX));
     view.scan::<LiveOrders>(first, last, 1).first().map(|(_, ticket, _)| *ticket)
 }
 
-/// Extensions that no unpaid order needs any more, oldest first.
+/// Returns the keys of up to `limit` payment deadline extensions that can be deleted, because they
+/// predate every unpaid order. The oldest comes first.
 pub(crate) fn over(view: &impl View, limit: usize) -> Vec<Revision> {
     let extensions = view.rows::<Extension>(Revision::new(0), limit);
     if extensions.is_empty() {

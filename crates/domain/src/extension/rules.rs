@@ -56,7 +56,8 @@ impl Rule for OutageEnd {
         Needs::Node
     }
 
-    /// Does nothing: [`end_outage`] has already run, before the sweep.
+    /// Accepts the command without changing anything: [`end_outage`] has already recorded the
+    /// outage, before the due timers ran.
     fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         Ok(Done::Accepted)
     }
@@ -94,8 +95,8 @@ fn extend_order<V: View>(
     Ok(done(load(draft, id)?))
 }
 
-/// Gives the unpaid orders of a sale more time. Orders whose deadline is already later are
-/// unchanged.
+/// Extends the payment deadlines of a sale's unpaid orders, unless they are already later. A first
+/// batch of orders is updated now, and the rest lazily. Refuses if `more` is out of range.
 fn extend_sale<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,
@@ -123,8 +124,9 @@ fn extend_sale<V: View>(
     Ok(Done::SaleExtended { sale: id, more })
 }
 
-/// Records a period without a quorum, so that the holds active during it get that time back. An
-/// outage counts once, however many nodes report it.
+/// Records a period without a quorum, so that payment deadlines are extended by its length, up to
+/// `outage_grace_max_ms`. Does nothing if the outage was short or no order is unpaid. An outage
+/// counts once, however many nodes report it.
 pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, command: OutageEnd) {
     let settings = draft.settings();
     let rows = draft.base().rows::<Extension>(Revision::new(0), LATELY_MAX);

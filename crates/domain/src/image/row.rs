@@ -70,7 +70,7 @@ pub struct ImageUpload {
 }
 
 impl Image {
-    /// The numbers of its chunks.
+    /// Returns the indexes of the chunks that store this picture.
     pub fn chunks(&self) -> Range<u8> {
         chunk_numbers(self.bytes)
     }
@@ -83,7 +83,7 @@ pub(super) fn chunk_numbers(bytes: u32) -> Range<u8> {
 }
 
 impl ImageFormat {
-    /// The `Content-Type` of such a file.
+    /// Returns the `Content-Type` of such a file.
     pub const fn media_type(self) -> &'static str {
         match self {
             Self::Jpeg => "image/jpeg",

@@ -130,7 +130,7 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
     draft.delete::<Image>(image.id);
 }
 
-/// Deletes the sizes of a picture that is being removed.
+/// Deletes the resized copies of a picture, with their chunks.
 fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
     if !draft.has(Feature::PictureSizes) {
         return;
@@ -164,7 +164,8 @@ pub(super) fn is_complete(upload: &ImageUpload, bytes: u32) -> bool {
     stored == bytes && upload.chunks.iter().map(|(number, _)| *number).eq(chunk_numbers(bytes))
 }
 
-/// Whether a product shows the picture, or it is the shop's logo or a small size.
+/// Returns whether the picture is used by a product, as the shop's logo or cover, or as another
+/// picture's thumbnail.
 pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
     is_shown(view, id) || full_sizes(view, id) > 0
 }
@@ -179,13 +180,15 @@ fn shown_by(view: &impl View, id: ImageId) -> Option<ProductId> {
     view.scan::<ProductsByImage>(first, last, 1).pop().map(|(_, product)| product)
 }
 
-/// Returns an abandoned upload, if there is one.
+/// Returns an unfinished picture upload that has expired by `now`, if there is one among the first
+/// `UPLOADS_EXAMINED_MAX`.
 pub(crate) fn abandoned(view: &impl View, now: Millis) -> Option<ImageUpload> {
     let uploads = view.rows::<ImageUpload>(ImageId::new(0), UPLOADS_EXAMINED_MAX);
     uploads.iter().find(|upload| upload.expires_at <= now).map(|upload| (**upload).clone())
 }
 
-/// Drops one abandoned upload, if it has at most `room` rows. Returns how many rows it dropped.
+/// Deletes one expired, unfinished upload with its chunks, if that makes at most `room` rows.
+/// Returns how many rows it deleted.
 pub(crate) fn drop_abandoned<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
     let upload = abandoned(draft.base(), draft.now()).filter(|upload| upload.chunks.len() < room);
     let Some(ImageUpload { image, chunks, .. }) = upload else { return 0 };

@@ -28,8 +28,8 @@ impl EventPosition {
         Self { revision, offset: u32::MAX }
     }
 
-    /// Returns the position of the event with this id, if it has the form of an id that the journal
-    /// derives.
+    /// Extracts the revision and offset that are encoded in an event's id. Returns `None` if the id
+    /// is not a `UUIDv7`.
     pub fn of_id(id: EventId) -> Option<Self> {
         let (revision, offset) = derived_from(id.get())?;
         Some(Self { revision, offset: offset.into() })

@@ -8,7 +8,8 @@ use crate::journal::row::{Journal, Retention};
 use crate::kernel::value::{Millis, Revision};
 use crate::view::View;
 
-/// Returns whether a Tick would process any journal row.
+/// Returns whether any journal row is due to have its expired idempotency receipt or events
+/// removed.
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
@@ -87,7 +88,8 @@ impl Cutoffs {
     }
 }
 
-/// Returns whether the first row after the mark has expired.
+/// Returns whether the first journal row after revision `mark` exists and has expired according to
+/// `is_over`.
 fn has_next(view: &impl View, mark: Revision, is_over: impl Fn(&Journal) -> bool) -> bool {
     view.rows::<Journal>(after(mark), 1).first().is_some_and(|row| is_over(row))
 }

@@ -80,12 +80,12 @@ pub struct LedgerRow {
 }
 
 impl Journal {
-    /// The id of the event at `offset`.
+    /// Returns the id of the event at `offset`.
     pub fn event_id(&self, offset: u16) -> EventId {
         EventId::new(derived(self.stamp, offset))
     }
 
-    /// Who caused the event at `offset`.
+    /// Returns who caused the event at `offset`.
     pub fn actor_of(&self, offset: u16) -> Actor {
         // Promotions are recognised by the kind of event, so this also works at level 1.
         let is_promotion = matches!(
@@ -104,7 +104,7 @@ impl Journal {
         self.receipt.is_none() && self.movements.is_empty() && self.events.is_empty()
     }
 
-    /// The ledger rows of this entry.
+    /// Returns this log entry's stock movements as ledger rows.
     pub fn ledger(&self) -> impl Iterator<Item = LedgerRow> + '_ {
         (0u32..).zip(&self.movements).map(|(offset, entry)| LedgerRow {
             key: LedgerKey { pool: entry.pool, revision: self.stamp.revision, offset },

@@ -28,7 +28,7 @@ impl Role {
         }
     }
 
-    /// Reads what [`Role::as_str`] writes.
+    /// Parses a role's name, such as `admin`. Returns `None` for an unknown name.
     pub fn parse(word: &str) -> Option<Self> {
         let all = [Self::Customer, Self::Support, Self::Operator, Self::Admin];
         all.into_iter().find(|role| role.as_str() == word)
@@ -139,12 +139,12 @@ permissions! {
 }
 
 impl Permission {
-    /// Whether no token is needed.
+    /// Returns whether routes with this permission can be called without an access token.
     pub const fn is_public(self) -> bool {
         matches!(self, Self::Open | Self::PublicRead | Self::AuthPublic | Self::ProviderCallback)
     }
 
-    /// Whether tokens are ignored.
+    /// Returns whether routes with this permission ignore any access token that a request carries.
     pub const fn ignores_tokens(self) -> bool {
         matches!(self, Self::Open | Self::AuthPublic | Self::ProviderCallback)
     }
@@ -175,7 +175,7 @@ impl Scopes {
         Self(self.0 & other.0)
     }
 
-    /// Whether a permission is in the set.
+    /// Returns whether a permission is in the set.
     pub const fn has(self, permission: Permission) -> bool {
         self.0 & permission.bit() != 0
     }

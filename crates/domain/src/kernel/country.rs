@@ -15,7 +15,7 @@ impl CountryCode {
         letters.iter().all(u8::is_ascii_uppercase).then_some(Self(letters))
     }
 
-    /// The two letters.
+    /// Returns the two-letter country code.
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or("ZZ")
     }

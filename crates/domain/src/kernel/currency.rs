@@ -22,19 +22,21 @@ const BY_EXPONENT: [(u8, &str); 3] = [
     (3, "BHD IQD JOD KWD LYD OMR TND"),
 ];
 
-/// Every code with its exponent: 2 means that an amount of 1999 is 19.99.
+/// Returns every known currency code with its number of decimals: 2 means that an amount of 1999 is
+/// 19.99.
 pub fn currencies() -> impl Iterator<Item = (&'static str, u8)> {
     BY_EXPONENT
         .iter()
         .flat_map(|(exponent, codes)| codes.split(' ').map(move |code| (code, *exponent)))
 }
 
-/// The exponent of a code; `None` if it is not listed.
+/// Returns a currency's number of decimals, or `None` if its code is unknown.
 pub fn exponent(code: &str) -> Option<u8> {
     currencies().find(|(known, _)| *known == code).map(|(_, exponent)| exponent)
 }
 
-/// Writes an amount of minor units in whole units, with its code: `12.50EUR`.
+/// Formats an amount of minor units as a price, such as `12.50EUR` for 1250. For an unknown
+/// currency, the text gives the minor units instead.
 pub fn format_price(amount: i64, code: &str) -> String {
     let Some(exponent) = exponent(code) else {
         // The number of decimals is unknown.

@@ -65,7 +65,8 @@ pub fn derived(stamp: Stamp, counter: u16) -> u128 {
     (time << 80) | (7 << 76) | (counter << 64) | (2 << 62) | revision
 }
 
-/// Returns the revision and the counter that [`derived`] has put into an id.
+/// Extracts the revision and the counter from an id that [`derived`] built. Returns `None` if the
+/// id is not a `UUIDv7`.
 pub(crate) fn derived_from(id: u128) -> Option<(Revision, u16)> {
     let revision = u64::try_from(id & ((1 << 62) - 1)).ok()?;
     let counter = u16::try_from((id >> 64) & 0x0fff).ok()?;
@@ -153,14 +154,14 @@ ids! {
 }
 
 impl OrderId {
-    /// The order's one payment.
+    /// Returns the id of the order's payment, which has the same bits as the order's id.
     pub const fn payment(self) -> PaymentId {
         PaymentId(self.0)
     }
 }
 
 impl PaymentId {
-    /// The order this payment belongs to.
+    /// Returns the id of the order that this payment belongs to.
     pub const fn order(self) -> OrderId {
         OrderId(self.0)
     }

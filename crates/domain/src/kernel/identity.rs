@@ -24,7 +24,8 @@ pub struct Pass {
 }
 
 impl Pass {
-    /// Returns whether the pass has neither an access code nor a claim.
+    /// Returns whether the buyer presented neither an access code nor an identity claim from their
+    /// token.
     pub const fn is_empty(&self) -> bool {
         self.access_code.is_none() && self.claim.is_none()
     }

@@ -36,7 +36,7 @@ impl Key {
         key
     }
 
-    /// A key read back from storage; `None` if it is wider than any key.
+    /// Creates a key from its encoded bytes. Returns `None` if there are more than `KEY_BYTES_MAX`.
     #[inline]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         let mut key = Self::EMPTY;
@@ -45,7 +45,7 @@ impl Key {
         Some(key)
     }
 
-    /// The bytes.
+    /// Returns the key's encoded bytes.
     #[inline]
     pub fn as_slice(&self) -> &[u8] {
         self.bytes.get(..usize::from(self.len)).unwrap_or_default()

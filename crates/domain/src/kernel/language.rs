@@ -29,7 +29,8 @@ pub enum Language {
 }
 
 impl Language {
-    /// The language with this BCP 47 tag; `None` unless it is 1 to 16 letters, digits and hyphens.
+    /// Returns the language with this BCP 47 tag; `None` unless it is 1 to 16 letters, digits and
+    /// hyphens.
     pub fn from_tag(tag: &str) -> Option<Self> {
         match tag {
             "en" => Some(Self::English),
@@ -38,7 +39,7 @@ impl Language {
         }
     }
 
-    /// Its BCP 47 tag.
+    /// Returns the language's BCP 47 tag.
     pub fn tag(&self) -> &str {
         match self {
             Self::English => "en",
@@ -47,7 +48,7 @@ impl Language {
         }
     }
 
-    /// The lowest feature level that can store it.
+    /// Returns the lowest feature level that can store this language.
     pub const fn since(&self) -> Level {
         match self {
             Self::English | Self::Korean => Level::FIRST,

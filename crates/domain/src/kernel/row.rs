@@ -30,22 +30,23 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// The primary key.
     type Key: KeyPart + Copy + Ord + Debug;
 
-    /// The row's key.
+    /// Returns the row's key.
     fn key(&self) -> Self::Key;
 
-    /// The row's version and stamps; `None` for rows that are written once.
+    /// Returns the row's version and stamps; `None` for rows that are written once.
     fn stamp(&self) -> Option<RowStamp> {
         None
     }
 
-    /// Sets what [`Row::stamp`] reads.
+    /// Sets the row's version and timestamps. The default does nothing, for rows that have none.
     fn set_stamp(&mut self, _: RowStamp) {}
 
     /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// Returns the first key that startup must read from the table whose [`LiveRows::From`] names
-    /// this row's table, to fill the in-memory indexes.
+    /// For a row that marks where another table's live rows begin (see [`LiveRows::From`]), returns
+    /// the first key of that table that startup must read to fill the in-memory indexes. Other rows
+    /// return `None`.
     fn live_from(&self) -> Option<Key> {
         None
     }
@@ -136,7 +137,7 @@ pub struct IndexDef {
 }
 
 impl IndexDef {
-    /// Describes an index.
+    /// Returns the table id, name, kind and key width of the index `I`.
     pub const fn of<I: Index>() -> Self {
         Self { table: I::TABLE, name: I::NAME, kind: I::KIND, key_bytes: I::Key::WIDTH }
     }

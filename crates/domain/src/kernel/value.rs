@@ -27,25 +27,25 @@ impl Millis {
         Self(ms)
     }
 
-    /// Milliseconds since 1970 UTC.
+    /// Returns the milliseconds since 1970 UTC.
     pub const fn get(self) -> i64 {
         self.0
     }
 
-    /// The instant `span_ms` later; saturates at [`Millis::MAX`].
+    /// Returns the instant `span_ms` later; saturates at [`Millis::MAX`].
     #[must_use]
     pub fn plus(self, span_ms: i64) -> Self {
         Self(self.0.saturating_add(span_ms)).min(Self::MAX)
     }
 
-    /// Returns the log time that follows `self`, given the leader's timestamp. Log time never goes
-    /// back.
+    /// Returns the time of the next log entry: the later of the previous time, `self`, and the
+    /// leader's timestamp `stamped`. Log time therefore never goes back.
     #[must_use]
     pub fn log_time(self, stamped: Self) -> Self {
         if seeded::time_goes_back() { stamped } else { self.max(stamped) }
     }
 
-    /// Whether rows and commands may carry this instant: from 1970 to [`Millis::MAX`].
+    /// Returns whether rows and commands may carry this instant: from 1970 to [`Millis::MAX`].
     pub const fn is_valid(self) -> bool {
         self.0 >= 0 && self.0 <= Self::MAX.0
     }
@@ -63,7 +63,7 @@ impl Revision {
         Self(index)
     }
 
-    /// The log index.
+    /// Returns the log index.
     pub const fn get(self) -> u64 {
         self.0
     }
@@ -97,12 +97,13 @@ pub struct RowStamp {
 }
 
 impl RowStamp {
-    /// The stamp of a row that is being created.
+    /// Returns the stamp of a row that is being created.
     pub const fn first(stamp: Stamp) -> Self {
         Self { version: 1, created: stamp, updated: stamp }
     }
 
-    /// The stamp of the same row after one more write.
+    /// Returns the row stamp after one more write: the version is incremented, and `updated` is
+    /// `stamp`.
     #[must_use]
     pub const fn next(self, stamp: Stamp) -> Self {
         Self { version: self.version.saturating_add(1), created: self.created, updated: stamp }
@@ -123,12 +124,13 @@ impl Currency {
         letters.iter().all(u8::is_ascii_uppercase).then_some(Self(letters))
     }
 
-    /// The three letters.
+    /// Returns the three-letter currency code.
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or("XXX")
     }
 
-    /// Whether the three bytes are capital letters; a decoded row or command may hold others.
+    /// Returns whether the three bytes are capital letters; a decoded row or command may hold
+    /// others.
     pub fn is_valid(self) -> bool {
         self.0.iter().all(u8::is_ascii_uppercase)
     }
@@ -232,7 +234,8 @@ pub fn is_text(text: &str, chars_max: usize, multiline: bool) -> bool {
         && text.trim_ascii() == text
 }
 
-/// Whether a text may have this character.
+/// Returns whether a text may contain `c`. Control characters and bidirectional embeddings,
+/// overrides and isolates are forbidden, but `multiline` allows line feeds and tabs.
 pub fn is_allowed(c: char, multiline: bool) -> bool {
     let is_plain = !c.is_control() || (multiline && (c == '\n' || c == '\t'));
     is_plain && !turns_direction(c)

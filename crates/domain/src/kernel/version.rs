@@ -37,8 +37,7 @@ impl Level {
     /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
 
-    /// Returns the level that a command from release 0.1.0 needs: the second if it uses a level 2
-    /// feature, otherwise the first.
+    /// Returns feature level 2 if `uses_level_2`, and otherwise feature level 1.
     pub(crate) const fn second_if(uses_level_2: bool) -> Self {
         if uses_level_2 { Self::SECOND } else { Self::FIRST }
     }
@@ -80,7 +79,8 @@ pub trait Versioned: Serialize + DeserializeOwned {
     /// The newest version this release writes.
     const VERSION: u8 = 1;
 
-    /// The version that a cluster at `level` stores.
+    /// Returns the format version in which a cluster at this feature level stores the type. The
+    /// default is 1.
     fn version_at(_level: Level) -> u8 {
         const { assert!(Self::VERSION == 1, "a type with a second version says when it writes it") };
         1

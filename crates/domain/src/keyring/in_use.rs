@@ -11,8 +11,9 @@ use crate::view::View;
 /// Queued effects that are read at a time.
 const STEP_ROWS: usize = 256;
 
-/// Returns the versions that are needed to decrypt some row, by number. If any version is known but
-/// not active, this reads all queued effects.
+/// Returns the master key versions that are still needed, sorted by number: the active one, and
+/// unretired ones that encrypt a user's data or a queued mail. If any version is in the state
+/// `Known`, this reads the whole outbox.
 pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
     let Some(keyring) = rows.get::<Keyring>(()) else { return Vec::new() };
     let has_known = keyring.versions.iter().any(|version| version.state == MasterState::Known);

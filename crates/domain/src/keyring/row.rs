@@ -23,7 +23,7 @@ pub enum MasterState {
 }
 
 impl MasterState {
-    /// The name in the API.
+    /// Returns the name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Known => "known",
@@ -48,7 +48,7 @@ pub struct MasterVersion {
     pub nodes: Vec<u64>,
 }
 
-/// The first 8 hex digits of a check value: enough to tell keys apart.
+/// Returns the first 8 hex digits of a check value: enough to tell keys apart.
 pub fn short_check(check: &[u8; 32]) -> String {
     format!("{:08x}", u32::from_be_bytes(check.first_chunk().copied().unwrap_or_default()))
 }
@@ -147,7 +147,7 @@ pub enum KeyState {
 }
 
 impl KeyState {
-    /// The name in the API.
+    /// Returns the name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Next => "next",
@@ -190,17 +190,18 @@ impl Keyring {
         self.versions.iter().find(|version| version.state == MasterState::Active)
     }
 
-    /// How many keys of the cluster are wrapped by a version.
+    /// Returns how many keys of the cluster are wrapped by a version.
     pub fn wrapped_by(&self, number: u32) -> usize {
         self.keys.iter().filter(|kept| kept.key.master == number).count()
     }
 
-    /// The keys of a purpose.
+    /// Returns the keys of a purpose.
     pub fn keys_of(&self, purpose: Purpose) -> impl Iterator<Item = &KeyringEntry> {
         self.keys.iter().filter(move |kept| kept.key.purpose == purpose)
     }
 
-    /// Whether e-mail addresses may be hashed with the key of this number.
+    /// Returns whether the keyring has an active or retiring key with this number for hashing
+    /// e-mail addresses.
     pub fn has_email_key(&self, number: u32) -> bool {
         let mut keys = self.keys_of(Purpose::EmailIndex);
         keys.any(|kept| kept.key.number == number && kept.state != KeyState::Next)

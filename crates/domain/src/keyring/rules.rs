@@ -288,7 +288,7 @@ pub(crate) fn require_email_key<V: View>(
     if is_kept { Ok(()) } else { Err(Refusal::KeyVersionRetired) }
 }
 
-/// Whether something is sealed with a version of the master key that is no longer used.
+/// Returns whether `sealed` is encrypted with a retired version of the master key.
 pub(crate) fn is_retired<V: View>(draft: &mut Draft<'_, V>, sealed: &Sealed) -> bool {
     let Some(number) = sealed.master_version() else { return false };
     let keyring = draft.get::<Keyring>(());
@@ -296,7 +296,8 @@ pub(crate) fn is_retired<V: View>(draft: &mut Draft<'_, V>, sealed: &Sealed) -> 
     version.is_some_and(|version| version.state == MasterState::Retired)
 }
 
-/// Adds keys for the purposes that a keyring from an earlier release lacks.
+/// Adds those of `keys` whose purpose has no key yet, as in a keyring from an earlier release, and
+/// stores the keyring if it changed. The added keys are active at once.
 fn complete<V: View>(
     draft: &mut Draft<'_, V>,
     mut keyring: Keyring,
@@ -335,7 +336,8 @@ fn set_state(version: &mut MasterVersion, state: MasterState, now: Millis) {
     }
 }
 
-/// Records which versions a node has in its key file, and which it has dropped.
+/// Records that `node` has exactly these master key versions in its key file. Versions that are new
+/// to the keyring are added as `Known`.
 fn report(keyring: &mut Keyring, node: u64, versions: &[MasterCheck], now: Millis) {
     for MasterCheck { number, check } in versions {
         if keyring.version(*number).is_none() {
@@ -360,7 +362,8 @@ fn report(keyring: &mut Keyring, node: u64, versions: &[MasterCheck], now: Milli
     }
 }
 
-/// Requires positive version numbers in ascending order.
+/// Refuses a list of master key versions that is empty or too long, or whose numbers are not
+/// positive and strictly ascending.
 fn check_versions(versions: &[MasterCheck]) -> Result<(), Refusal> {
     field::require(!versions.is_empty(), "/versions", "required")?;
     field::require(versions.len() <= MASTER_VERSIONS_MAX, "/versions", "too_many")?;

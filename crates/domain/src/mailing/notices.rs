@@ -75,8 +75,8 @@ const fn is_for_unpaid(content: &Content) -> bool {
     matches!(content, Content::Changed(_) | Content::Fees)
 }
 
-/// Returns the changes to announce, each with the pool whose customers it affects: what differs in
-/// the offer of each pool that this decision may have changed.
+/// Compares what buyers are offered before and after this decision, and returns the notices to
+/// send, each with the pool whose customers it affects.
 fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let (base, after, mut found) = (draft.base(), draft.after(), Vec::new());
     let mut pools = BTreeSet::new();
@@ -136,8 +136,8 @@ fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// Returns the changes that this decision must announce, each with its pool, by the rule of level
-/// 3, which checks a fixed list of fields.
+/// Returns the notices that this decision's changes require, each with the affected pool. This is
+/// the rule of feature level 3, which compares a fixed list of fields.
 fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
     for (before, now) in changed::<V, Sale>(draft) {
@@ -201,8 +201,9 @@ fn of_product(view: &impl View, before: &Product, now: &Product) -> Vec<(Content
     found
 }
 
-/// Returns the target of a notice about a pool: the whole sale, or the product with its variants.
-/// `None` if the notice is irrelevant, because the sale is over.
+/// Returns the sale or product under which a notice about `pool` is stored, using the parent for a
+/// variant. Notices that apply to paid orders always get the product. Returns `None` if a row is
+/// missing, or the notice is irrelevant, as most are once the sale has closed.
 fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
@@ -219,8 +220,8 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
     Some(PoolId::Product(draft.get::<Product>(product)?.extra.parent.unwrap_or(product)))
 }
 
-/// Starts a notice that replaces the last one of its kind, and takes over that one's pools if it
-/// was still sending.
+/// Starts an automatic mailing, overwriting the previous one of the same kind and target. If that
+/// one was still sending, its pools and changed details are merged into the new one.
 fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
     let last = draft.get::<Mailing>(mailing.id);
     if let Some(last) = last.as_ref().filter(|it| {
@@ -244,8 +245,9 @@ fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
     walk::start(draft, mailing);
 }
 
-/// Starts the mailings that the setting `line_mails` enables. Each entry gets such a mail once, so
-/// the mailing resumes after the entries that already have it.
+/// If the setting `line_mails` is on, starts the mailings that confirm new draw entries, or tell a
+/// waitlist that this decision sold its last units. Each entry gets such a mail once, so a mailing
+/// resumes after the entries that already have it.
 fn line_mails<V: View>(draft: &mut Draft<'_, V>) {
     let is_sold_out = |it: &Pool| it.balances.available == 0 && it.balances.held == 0;
     let sold_out = changed::<V, Pool>(draft).filter(|(before, now)| {

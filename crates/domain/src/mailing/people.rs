@@ -51,7 +51,8 @@ pub fn orders(
     keys.into_iter().take(limit).map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// Returns the waitlist entries of a pool, waiting or ended, from a position on, up to a ticket.
+/// Returns the positions (creation revision and id) of up to `limit` waitlist entries of a pool,
+/// waiting or ended, oldest first, from the given position to the revision `until`.
 pub fn entries(
     view: &impl View,
     pool: PoolId,
@@ -65,7 +66,8 @@ pub fn entries(
     keys.into_iter().map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// Returns whether the customer of an order counts as a buyer of one of its lines.
+/// Returns whether the customer still holds or has bought units of `line`. At feature levels
+/// without `Feature::LinesApart`, only the order's status is considered.
 pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
     if level.has(Feature::LinesApart) {
         order.units_of(line) > 0
@@ -74,8 +76,8 @@ pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
     }
 }
 
-/// Checks whether the shop still has a line's units, so that a call-off or a new shipping day
-/// applies to them.
+/// Checks whether a line has units that were neither shipped nor handed over, so that canceling the
+/// sale or changing the shipping day applies to them.
 pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
     order.is_outstanding(line) && (order.is_unshipped() || level.has(Feature::LinesApart))
 }
@@ -133,7 +135,8 @@ pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc
     }
 }
 
-/// When the terms of an entry last changed, if they did since it joined.
+/// Returns when the latest change of terms or shipping that affects a waitlist entry was announced,
+/// or `None` if there was none since it joined.
 pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Millis> {
     let (product, sale) = offer(view, entry.pool)?;
     let product = PoolId::Product(product.extra.parent.unwrap_or(product.id));

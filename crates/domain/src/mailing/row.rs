@@ -167,7 +167,8 @@ impl Content {
         }
     }
 
-    /// Returns the next stage after `last` for this content.
+    /// Returns the stage that a mailing with this content runs after `last`, or its first stage if
+    /// `last` is `None`. Returns `Done` if none is left.
     pub(super) fn stage_after(&self, last: Option<Stage>) -> Stage {
         let all = [Stage::Orders, Stage::Buyers, Stage::Line, Stage::Forget];
         all.into_iter().find(|it| Some(*it) > last && self.has(*it)).unwrap_or(Stage::Done)
@@ -223,7 +224,7 @@ impl Mailing {
         Self { id, target, content, pools, since, stage, pool: 0, next: Self::START, queued: 0 }
     }
 
-    /// Whether it has mails left to queue.
+    /// Returns whether the mailing is still updating orders or queuing mails.
     pub fn is_sending(&self) -> bool {
         self.stage < Stage::Forget
     }

@@ -22,7 +22,7 @@ use crate::stock::row::PoolId;
 use crate::view::View;
 
 impl MessageSend {
-    /// The invalid fields of a message.
+    /// Validates the subject and the text of a staff message, and returns the invalid fields.
     pub fn check(subject: &str, text: &str) -> Errors {
         let errors = field::check().line("/subject", Some(subject), SUBJECT_CHARS_MAX);
         errors.text("/text", Some(text), TEXT_CHARS_MAX, true)
@@ -136,8 +136,8 @@ impl Rule for MailingStep {
     }
 }
 
-/// Returns whether it is too late for this mailing: confirmations of entering a draw stop at the
-/// freeze.
+/// Returns whether the mailing confirms draw entries for a sale that has since opened or closed,
+/// and should therefore stop. Returns `false` for all other kinds of mailing.
 pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
     let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
         return false;

@@ -35,7 +35,8 @@ pub(super) fn waiting(view: &impl View) -> Vec<EffectId> {
     keys.into_iter().map(|(.., id)| id).collect()
 }
 
-/// How many mails a step may queue now.
+/// Returns how many mails one batch of a mailing may queue now: the least of the batch size, the
+/// free space in the outbox, and what is left of the daily limit `per_day`, if there is one.
 pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
     let in_outbox = OUTBOX_MAX.saturating_sub(waiting(view).len().try_into().unwrap_or(u32::MAX));
     let used = || view.get::<MailingQuota>(()).map_or(0, |quota| quota.used(now));
@@ -51,8 +52,8 @@ pub(crate) fn count_queued<V: View>(draft: &mut Draft<'_, V>, mails: u32) {
     }
 }
 
-/// Advances a mailing through its orders and waitlist entries, as far as one log entry allows.
-/// Queues at most `room` mails.
+/// Advances a mailing as far as one log entry allows, and stores its progress. Queues at most
+/// `room` mails and, depending on the content, cancels, refunds or updates orders.
 pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u32) {
     let mut walk = Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: room };
     while walk.stage(draft) {
@@ -65,8 +66,9 @@ pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u3
     }
 }
 
-/// Stores a new mailing, and updates its first orders at once. The cursor stays at the start,
-/// because the indexes do not yet list the orders that this decision has placed.
+/// Stores a new mailing. If it changes orders, for example by canceling them, processes a first
+/// batch at once. Its position stays at the start, because the indexes do not yet list the orders
+/// that this decision has placed.
 pub(super) fn start<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing) -> Arc<Mailing> {
     if mailing.stage == Stage::Orders {
         let mailing = mailing.clone();
@@ -84,7 +86,9 @@ struct Walk {
 }
 
 impl Walk {
-    /// Continues the current stage. Returns whether it is finished and another stage follows.
+    /// Continues the mailing's current stage (updating orders, queuing mails or cleaning up) within
+    /// this step's budget. Returns `true` if the stage was finished, and `false` if work remains or
+    /// the mailing was already done.
     fn stage<V: View>(&mut self, draft: &mut Draft<'_, V>) -> bool {
         let keys_of = match self.mailing.stage {
             Stage::Orders | Stage::Buyers => people::orders,
@@ -113,8 +117,9 @@ impl Walk {
         true
     }
 
-    /// Processes one order or entry for the current stage. Returns `false` if the step's budget is
-    /// used up.
+    /// Processes one order or waitlist entry: queues its customer's mail if the mailing concerns
+    /// them or, in the `Orders` stage, cancels, refunds or updates the order. Returns `false` if
+    /// the step's budget is used up, so that the item must be visited again.
     fn visit<V: View>(
         &mut self,
         draft: &mut Draft<'_, V>,
@@ -178,7 +183,8 @@ impl Walk {
         true
     }
 
-    /// Drops a batch of recipient rows. Returns whether none is left.
+    /// Deletes a batch of the rows that record who already got this mailing. Returns whether none
+    /// is left.
     fn forget<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
         let id = self.mailing.id;
         let stored = draft.rows_before::<Recipient>((id, UserId::new(0)), LOOKED_AT_MAX);

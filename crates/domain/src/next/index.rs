@@ -14,7 +14,7 @@ indexes! {
         (ProductId, Revision, OrderId);
 }
 
-/// Adds the index rows of an order.
+/// Adds an order's keys to the indexes of orders by total and by product.
 pub(crate) fn add(
     rows: &mut IndexRows,
     (ticket, id): (Revision, OrderId),

@@ -105,9 +105,9 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details to the buyer of an unpaid order, if the shop takes transfers and the
-/// buyer has committed. `is_first` selects the first request for payment; otherwise the mail says
-/// that the total has changed.
+/// Mails the bank details to the buyer of an unpaid order and sets its `is_transfer_asked`, if the
+/// shop takes transfers and the order is binding. `is_first` selects the first request for payment;
+/// otherwise the mail says that the total has changed.
 pub(super) fn ask_for_transfer<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -133,8 +133,9 @@ pub(super) fn ask_for_transfer<V: View>(
     }
 }
 
-/// Updates the shipping fee and the tax of an unpaid order for its new address. A paid order keeps
-/// both, and only staff may redirect it to an address with a different fee.
+/// Updates the shipping fee, tax and total of an unpaid order for its new address, discarding its
+/// payment method if the total changes. A paid order keeps its amounts, and a different fee is
+/// refused if the buyer, not staff, makes the change (`is_own`).
 fn follow_fee<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,

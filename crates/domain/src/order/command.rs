@@ -120,7 +120,7 @@ pub struct OrderRefund {
 }
 
 impl OrderRefund {
-    /// A refund of all that is left.
+    /// Creates a command that refunds all the remaining units and money of an order.
     pub const fn whole(id: OrderId) -> Self {
         Self { id, restock: None, amount: None, lines: Vec::new(), reason: None }
     }

@@ -124,8 +124,9 @@ fn create<V: View>(
     create_at(draft, customer, command, Source::Direct, None, false)
 }
 
-/// Validates and places an order, like `create`, but also supports draws and reservations.
-/// `draw_place` is the place in the draw that won the order, if any.
+/// Validates and places an order that holds units for the customer. `draw_place` is the place in
+/// the draw that won the order, if any. With `is_reservation`, the order does not bind the buyer
+/// until they commit to it.
 pub(crate) fn create_at<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -176,7 +177,8 @@ pub(crate) fn create_at<V: View>(
     Ok(Done::Order(place(draft, placement)))
 }
 
-/// Returns the product's terms that an order line copies.
+/// Returns the product's current details that a new order line keeps a copy of, such as the SKU,
+/// options, shipping terms and tax rate. The tax rate defaults to the shop's.
 pub(super) fn terms_of<V: View>(
     draft: &mut Draft<'_, V>,
     product: &Product,
@@ -197,7 +199,8 @@ pub(super) fn terms_of<V: View>(
     }
 }
 
-/// What [`create`] would refuse with, without making the order.
+/// Runs the checks of [`create`] without placing the order. Returns the first refusal, or `None` if
+/// they pass.
 pub(crate) fn refusal<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
@@ -210,7 +213,8 @@ pub(crate) fn refusal<V: View>(
     check(draft, customer, command, &wanted, address.as_ref(), Source::Direct).err()
 }
 
-/// Units per pool, in the order in which the pools are first named.
+/// Sums the requested quantities per product or sale, in order of first appearance. Lines beyond
+/// `LINES_MAX` are ignored.
 pub(crate) fn sums(lines: &[RequestedLine]) -> Vec<(PoolId, u32)> {
     let mut sums: Vec<(PoolId, u32)> = Vec::with_capacity(lines.len().min(LINES_MAX));
     for line in lines.iter().take(LINES_MAX) {
@@ -347,8 +351,8 @@ fn check<V: View>(
     Ok(terms)
 }
 
-/// Refuses unless all offers take orders; each check covers all of them before the next. Every path
-/// to an order or a waitlist entry goes through here.
+/// Refuses if any product is discontinued, any sale is paused, not yet open or over, or the shop is
+/// closed, checked in that order. Every path to an order or a waitlist entry goes through here.
 pub(crate) fn require_open<'a, V: View>(
     draft: &mut Draft<'_, V>,
     offers: &(impl Iterator<Item = (&'a Product, Option<&'a Sale>)> + Clone),
@@ -401,7 +405,9 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
     })
 }
 
-/// Checks the customer's limits. `sales` are the order's sales, each with its quantity.
+/// Refuses if the buyer already has an unpaid order on one of `sales`, has `pending_max` unpaid
+/// orders (`None` is no limit), or would exceed a sale's limit per customer. Each sale comes with
+/// the quantity ordered.
 pub(super) fn check_customer<'a, V: View>(
     draft: &mut Draft<'_, V>,
     buyer: Buyer,
@@ -448,7 +454,8 @@ pub(crate) fn require_within_limit<V: View>(
     Ok(())
 }
 
-/// How many more units of a sale the limit allows a buyer.
+/// Returns how many more units a buyer may order under the sale's limit per customer, going by the
+/// highest usage among their account and their identities, such as their mailbox.
 pub(crate) fn allowance<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer, sale: &Sale) -> u32 {
     let own = used(draft, buyer.id, sale);
     let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(own, u64::max);

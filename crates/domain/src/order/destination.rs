@@ -40,7 +40,8 @@ impl Destination {
         Ok(Some(Self { sealed, country }))
     }
 
-    /// The tax rate of everything that is shipped there, if its shipping rule has one.
+    /// Returns the tax rate, in basis points, of the shipping rule for this destination's country.
+    /// Returns `None` if the country is unknown or has no rate of its own.
     pub(super) fn tax<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<u16> {
         draft.get::<Shop>(())?.profile.shipping_tax_of(self.country?)
     }
@@ -59,7 +60,7 @@ impl Destination {
 
 /// Returns the country whose tax applies to an order: the parcel's destination if its shipping rule
 /// has its own rate or the shop has no country, and otherwise the shop's country. Returns `None` if
-/// neither is known, or below level 4.
+/// neither is known, or below feature level 4.
 pub(super) fn tax_country<V: View>(
     draft: &mut Draft<'_, V>,
     parcel: Option<&Destination>,

@@ -97,7 +97,8 @@ impl Rule for OrderExchange {
 }
 
 /// Returns a copy of the line `old` for the variant that `to` names, from the same sale if that
-/// sale offers the variant.
+/// sale offers the variant. Refuses unless `to` is another variant of the same product, has the
+/// same price, and is not discontinued.
 fn other_variant<V: View>(
     draft: &mut Draft<'_, V>,
     old: &Line,
@@ -146,8 +147,9 @@ fn price_now<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> Option<Money> {
     }
 }
 
-/// Moves the quantity of `new` from the line `old` to the line for the new pool. An order has one
-/// line for each pool.
+/// Moves `new.quantity` units from the order's line `old` to its line for `new.pool`, which is
+/// added if missing, and records the exchange. An emptied line is removed. Refuses if the existing
+/// line has another price, or a limit on quantity or lines is exceeded.
 fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
     if let Some(line) = order.lines.iter_mut().find(|line| line.pool == new.pool) {
         field::require(line.unit_price == new.unit_price, "/to", "other_price")?;
@@ -168,8 +170,9 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
     field::require(order.lines.len() <= LINES_MAX, "/to", "too_many_lines")
 }
 
-/// Returns the pool that can supply these units, or refuses. Available units are reserved while the
-/// pool has a waitlist.
+/// Returns the pool from which `quantity` units for `pool` can be taken, without taking them.
+/// Refuses if the shop is closed, too few units are available, or anybody is on the waitlist, which
+/// is served first.
 fn require_free<V: View>(
     draft: &mut Draft<'_, V>,
     pool: PoolId,

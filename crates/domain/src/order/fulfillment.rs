@@ -191,7 +191,9 @@ impl Rule for OrderConfirm {
     }
 }
 
-/// Replaces the tracking number, the carrier or both. The same values again change nothing.
+/// Replaces an order's tracking number, carrier or both, and mails the buyer if the parcel is in
+/// transit. If only a timer had marked it as shipped, restarts the delivery timer. Repeating the
+/// same values changes nothing.
 fn correct_shipment<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

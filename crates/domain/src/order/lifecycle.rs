@@ -29,8 +29,9 @@ use crate::waitlist::queue as waitlist;
 /// An order that was paid in the other shop counts as confirmed after 30 days.
 const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
 
-/// Returns how long the order stays in its status, if a timer ends that status. No timer ships an
-/// order without a parcel, but once staff have shipped it, it still reaches a final status.
+/// Returns how long the order stays in its status before a timer advances it, or `None` if no timer
+/// applies. An order without a parcel has no shipping timer, but gets the later timers once staff
+/// have marked it as shipped.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
     if order.is_paid_elsewhere() {
         return (order.status == Status::Paid).then_some(ELSEWHERE_MS);
@@ -54,14 +55,16 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc
     transition(draft, order, Status::Expired)
 }
 
-/// Ends an unpaid order because its payment was refused.
+/// Moves an unpaid order to `PaymentFailed` because its payment was refused, and releases its
+/// units.
 pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::PaymentRefused);
     release_units(draft, &mut order, Reason::Release);
     transition(draft, order, Status::PaymentFailed)
 }
 
-/// Cancels a paid order as staff, because the money that paid for it never arrived.
+/// Cancels an order that was marked as paid although the money never arrived. Releases its units,
+/// clears its payment time, and records staff as the cause.
 pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::ByStaff);
     release_units(draft, &mut order, Reason::Cancel);
@@ -99,13 +102,16 @@ pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) 
     pay(draft, order)
 }
 
-/// Moves all units that the order has left out of held or sold.
+/// Releases all of the order's remaining held or sold units. `reason` determines whether they
+/// return to stock or are scrapped.
 pub(super) fn release_units<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, reason: Reason) {
     let units: Vec<u32> = order.lines.iter().map(Line::units_left).collect();
     release(draft, order, &units, reason);
 }
 
-/// Moves this many units of each line out of held or sold; they no longer count for the customer.
+/// Releases `units[i]` held or sold units of line `i`, to stock or scrap depending on `reason`, so
+/// that they no longer count towards the customer's limit. Also updates the refunded quantities and
+/// draw places, and marks an affected shipping label as outdated. The caller writes the order.
 pub(super) fn release<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
@@ -131,7 +137,9 @@ pub(super) fn release<V: View>(
     }
 }
 
-/// Ends the customer's open hold on the line's sale, and takes units off their usage.
+/// Subtracts `given_back` from the units that count towards the customer's limit in the line's
+/// sale, and stops recording this order as their unpaid order there. Does nothing for a line
+/// outside a sale.
 pub(super) fn change_usage<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -152,7 +160,8 @@ pub(super) fn change_usage<V: View>(
     draft.put(usage);
 }
 
-/// Enters a status: sets its timer from this log entry, writes the row, publishes the event.
+/// Moves the order to the status `to` and writes it, setting its next timer, publishing the event
+/// and notifying the buyer. This is `enter` for a status that is known, not assumed by a timer.
 pub(crate) fn transition<V: View>(
     draft: &mut Draft<'_, V>,
     order: Order,
@@ -162,7 +171,9 @@ pub(crate) fn transition<V: View>(
 }
 
 /// Moves the order to the status `to`, sets its next timer, publishes the event and notifies the
-/// buyer. `is_assumed` means that a timer set the status, and nobody reported it.
+/// buyer. `is_assumed` means that a timer set the status, and nobody reported it. An order that is
+/// canceled or ends unpaid gives back its use of an access code, and leftover transferred money
+/// becomes owed to the buyer.
 pub(super) fn enter<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

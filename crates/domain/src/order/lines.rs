@@ -11,8 +11,8 @@ impl Order {
         if has_units { line.units_left() } else { 0 }
     }
 
-    /// Checks whether the order was fulfilled without a parcel, as with a pickup. Below level 4,
-    /// this is only known for an order that never had anything to ship.
+    /// Checks whether the order was fulfilled without a parcel, as with a pickup. Below feature
+    /// level 4, this is only known for an order that never had anything to ship.
     pub fn is_handed_over(&self) -> bool {
         let never_ships = || match self.extra.position {
             Some(_) => self.lines.iter().all(|line| line.extra.no_shipping),

@@ -10,7 +10,7 @@ use crate::view::View;
 const PER_TICKET_MAX: usize = 256;
 
 impl OrderNumber {
-    /// The order with this number, archived or not.
+    /// Returns the id of the order with this number, archived or not, or `None` if there is none.
     pub fn find(self, view: &impl View) -> Option<OrderId> {
         let Self { ticket, position } = self;
         let (first, last) = (OrderId::new(0), OrderId::new(u128::MAX));

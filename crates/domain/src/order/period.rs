@@ -15,7 +15,8 @@ const DAY_MS: i64 = 24 * 3_600_000;
 /// The offset of the time zone in which a day ends last.
 const WESTERNMOST_MS: i64 = -12 * 3_600_000;
 
-/// Returns whether the shop offers the withdrawal function now, or did when the order was placed.
+/// Returns whether the shop lets buyers declare a legal withdrawal from a purchase, or did when the
+/// order was placed.
 pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
 }
@@ -34,8 +35,9 @@ pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Returns the first instant after the withdrawal period of an order that arrived at `arrived_at`,
-/// and whose timer is `due_at`.
+/// Returns when the legal withdrawal period ends for an order that arrived at `arrived_at`:
+/// normally at the shop's midnight after the last day of the return window. It never ends before
+/// the order's timer `due_at`.
 pub(super) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

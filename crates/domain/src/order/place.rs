@@ -51,7 +51,9 @@ pub(super) struct Placement {
     pub(super) is_reservation: bool,
 }
 
-/// Places the order. Its pools must have the units available.
+/// Writes a validated order and holds its units, which must be available. Takes a use of its access
+/// code, and removes the matching wishlist items and waitlist entries. A free order may be paid at
+/// once, and if the shop takes bank transfers, the buyer may be mailed instructions.
 pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> Arc<Order> {
     let Placement {
         id,
@@ -144,7 +146,8 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     order
 }
 
-/// Holds the units of a line, and counts them for the customer.
+/// Moves a line's units from available to held. In a sale, also counts them towards the customer's
+/// limit, and records `order` as their unpaid order there.
 fn hold<V: View>(draft: &mut Draft<'_, V>, order: OrderId, customer: UserId, line: &Line) {
     let quantity = u64::from(line.quantity);
     shift(draft, line.pool, Reason::Hold, quantity, Cause::line(order, line));

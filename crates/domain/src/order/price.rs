@@ -7,8 +7,10 @@ use crate::outcome::Refusal;
 use crate::shop::row::Profile;
 
 impl ShippingFee {
-    /// The fee for a parcel with goods of this value, by the shop's rules. `country` is `None` for an
-    /// address of level 1 whose country the leader has not filled in yet.
+    /// Computes the shipping fee and its tax rate for goods worth `subtotal`. It is 0 if the shop
+    /// has no shipping rules. Otherwise refuses if the country is not served, the currency differs,
+    /// or `country` is `None`, as for an address from feature level 1 that the leader has not
+    /// completed yet.
     pub fn of(
         profile: &Profile,
         country: Option<CountryCode>,
@@ -25,7 +27,7 @@ impl ShippingFee {
         Ok(Self { amount, tax_basis_points })
     }
 
-    /// The total of an order with this fee.
+    /// Returns `subtotal` plus this fee. Refuses if the sum overflows.
     pub(crate) fn added_to(self, subtotal: i64) -> Result<i64, Refusal> {
         subtotal.checked_add(self.amount).ok_or(Refusal::AmountOverflow)
     }

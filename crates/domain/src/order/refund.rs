@@ -135,7 +135,10 @@ fn refund<V: View>(
     Ok(draft.put(order))
 }
 
-/// Returns the units of each line and the amount that the command refunds.
+/// Returns the units of each line and the amount that the command refunds. Refuses if that is
+/// nothing, or more than is left. Refunding all the money of an unshipped order takes back all its
+/// units, unless `is_exact` (`Feature::ExactRefunds`) is set and units are named. With `is_exact`,
+/// the default amount also includes the shipping fee if nothing is left to ship.
 fn requested(
     order: &Order,
     command: &OrderRefund,
@@ -180,7 +183,8 @@ pub(super) fn needless_fee(order: &Order, units: &[u32]) -> i64 {
     if is_emptied && order.status == Status::Paid { order.extra.shipping.amount } else { 0 }
 }
 
-/// The units of each line that are still sold.
+/// Returns, for each line, the number of sold units that were not refunded. All are 0 if the order
+/// is unpaid, canceled or returned.
 pub(super) fn units_left(order: &Order) -> Vec<u32> {
     let left = |line: &Line| if order.status.is_sold() { line.units_left() } else { 0 };
     order.lines.iter().map(left).collect()
@@ -209,13 +213,15 @@ pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
     order.lines.iter().position(|line| line.pool == target).or_else(of_product)
 }
 
-/// The price of this many units of each line.
+/// Returns the total price of `units[i]` units of each line `i`, in minor units and without
+/// shipping.
 pub(super) fn price_of(order: &Order, units: &[u32]) -> i64 {
     let prices = order.lines.iter().zip(units).map(|(line, quantity)| line.price_of(*quantity));
     prices.fold(0, i64::saturating_add)
 }
 
 /// Cancels an order that has not arrived, or marks one that has as returned, and refunds `amount`.
+/// Its remaining units return to stock or are scrapped, as `movement` says.
 pub(super) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -289,8 +295,9 @@ impl PartialRefund {
     }
 }
 
-/// Refunds an order by the rule of level 1. At level 1, only whole orders that are not in transit
-/// are refunded, and the limit applies to their total.
+/// Refunds and ends a whole order, by the rule of feature level 1. Its units return to stock, or
+/// are scrapped if they were delivered and `restock` is false. Refuses unless the order is `Paid`,
+/// `Delivered` or `ReturnRequested`, and its total is within the actor's refund limit.
 fn refund_at_level_1<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -311,7 +318,7 @@ fn refund_at_level_1<V: View>(
 }
 
 /// Refuses with `refund_limit_exceeded` if refunding `amount` more would exceed the actor's limit.
-/// From level 2 on, every staff command that refunds money calls this.
+/// From feature level 2 on, every staff command that refunds money calls this.
 pub(crate) fn require_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,

@@ -88,16 +88,18 @@ impl Rule for OrderReinstate {
     }
 }
 
-/// If the transfers that an ended order owes back are enough to pay for it, returns a copy of the order
-/// without them, and their sum as one transfer. Without an address, the total is not final yet.
+/// Returns a copy of an ended order without the bank transfers that are owed back to its buyer, and
+/// their sum as one transfer. Returns `None` if they do not cover its total, or if it lacks an
+/// address, so that the total is not final.
 fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
     let mut ended = ended.clone();
     let earlier = reversal::carry_over(&mut ended)?;
     (earlier.amount >= ended.total && !ended.lacks_address()).then_some((ended, earlier))
 }
 
-/// Places an ended order again, without a mail, because the caller is about to pay it with bank transfers.
-/// `earlier` is the money that was taken out of the ended order, and becomes the new one's deposit.
+/// Places an ended order again under `id`, marks the old one as reinstated, and returns the new
+/// one. Sends no mail, because the caller is about to pay it with bank transfers. `earlier` is the
+/// money taken out of the ended order, which is credited to the new one.
 pub(crate) fn place_with_money<V: View>(
     draft: &mut Draft<'_, V>,
     ended: Order,
@@ -135,7 +137,8 @@ pub(crate) fn offers<V: View>(
     Ok(offers)
 }
 
-/// Places a new, unpaid order with the lines, prices and address of one that has ended.
+/// Places a new, unpaid order with the lines, prices and address of one that has ended. If a line's
+/// sale has closed, its units come from the product's general stock.
 pub(crate) fn place_again<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -222,7 +225,9 @@ fn source_of(line: &Line, (product, sale): &Offer) -> PoolId {
     }
 }
 
-/// Runs the checks of a new order, except that its sales may have closed.
+/// Refuses to reinstate `expired` if it would fail the checks of a new order, such as the
+/// customer's limits and the available stock. Its sales may have closed, but must not have been
+/// called off.
 fn check<V: View>(
     draft: &mut Draft<'_, V>,
     expired: &Order,

@@ -39,7 +39,7 @@ pub enum ActKind {
 }
 
 impl ActKind {
-    /// The name in the API.
+    /// Returns the name in the API.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Pause => "pause",
@@ -89,8 +89,8 @@ impl DrawActs {
         self.acts.iter().map(|it| it.count).fold(0, u64::saturating_add)
     }
 
-    /// Appends an act. If the list is full, adds its count to the latest act of the same kind
-    /// instead, if there is one.
+    /// Appends a staff intervention. If the list is full and has one of the same kind, adds the
+    /// count to the latest of those instead.
     pub(super) fn add(&mut self, act: Act) {
         let is_full = self.acts.len() >= ACTS_MAX;
         match self.acts.iter_mut().rfind(|it| is_full && it.kind == act.kind) {

@@ -31,7 +31,8 @@ pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActK
     }
 }
 
-/// Writes a draw's acts, and updates the revision of its report, which shows them.
+/// Writes a draw's list of staff interventions, and updates the revision of its report, which shows
+/// them.
 pub(super) fn store<V: View>(draft: &mut Draft<'_, V>, row: DrawActs) {
     if let Some(report) = DrawReport::of(draft, row.sale) {
         report.store(draft);

@@ -78,7 +78,9 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Returns the sales whose draw this decision may have affected, except through an account.
+/// Returns the sales whose draw this decision may have affected, possibly with duplicates. A change
+/// of the shop or its settings affects every draw. Changes to entrants' accounts are not
+/// considered.
 fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
     let base = draft.base();
     if draft.has_written::<Shop>(())
@@ -102,8 +104,9 @@ fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
     pools.filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None }).collect()
 }
 
-/// Returns whether the report shows this decision as an intervention, at once or at an entrant's
-/// turn.
+/// Returns whether this decision already counts as an intervention in the sale's draw report, or
+/// will when the draw reaches the affected entrant. If so, it needs no separate entry in
+/// `DrawActs`.
 fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
     let count = |it: &DrawReport| {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
@@ -346,7 +349,7 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
 }
 
 /// Adds an intervention to `found` if staff ordered units of the sale ahead of its entrants, or
-/// changed a winner's order.
+/// changed a winner's order. `is_waited_for` says whether entrants are still waiting.
 fn find_order_acts<V: View>(
     draft: &Draft<'_, V>,
     sale: &Sale,
@@ -386,6 +389,7 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 }
 
 /// Adds to `found` the units that staff moved out of the draw, into it, or back from a winner.
+/// `is_waited_for` says whether entrants are still waiting.
 fn find_stock_acts<V: View>(
     draft: &Draft<'_, V>,
     draw: &Draw,

@@ -23,20 +23,23 @@ pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units:
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
 }
 
-/// The smallest quantity among the entries that staff removed ahead of the cursor.
+/// Returns the smallest quantity among the entries that staff removed and the draw has not reached
+/// yet, or `None` if there are none.
 pub(crate) fn least_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<u32> {
     let removed = draft.has(Feature::DrawReports).then(|| draft.get::<RemovedAhead>(sale))??;
     removed.entries.keys().next().copied()
 }
 
-/// Whether staff removed the entry with this lot before its turn.
+/// Returns whether staff removed the draw entry that `lot` identifies before the draw reached it.
 pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: Lot) -> bool {
     draft
         .get::<EarlyStatus>((sale, lot.index))
         .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
 }
 
-/// Records the first status of the place at the cursor. Returns whether the draw has a report.
+/// Records the initial status of the place that the draw has just reached, consuming any
+/// `EarlyStatus` stored for its entry. `index` is the entry's leaf index. Returns `false`, and does
+/// nothing, if the draw has no report.
 pub(crate) fn reach<V: View>(
     draft: &mut Draft<'_, V>,
     draw: &Draw,
@@ -67,7 +70,8 @@ pub(crate) fn reach<V: View>(
     true
 }
 
-/// Returns the place of an entry that the cursor has reached, if its draw has a report.
+/// Returns an entry's place in its draw's report, or `None` if there is no report or the draw has
+/// not reached the entry.
 pub(crate) fn of_entry<V: View>(
     draft: &mut Draft<'_, V>,
     entry: &WaitlistEntry,
@@ -75,7 +79,8 @@ pub(crate) fn of_entry<V: View>(
     get(draft, entry.pool, entry.lot?.passed_at)
 }
 
-/// Records that an entry ended without an order.
+/// Records for the draw's report that an entry ended without an order: it left, was over the limit,
+/// or was removed by the shop. Records nothing if it ended because the sale closed.
 pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, why: EntryEnd) {
     let fate = match why {
         EntryEnd::SaleClosed => return,
@@ -94,8 +99,9 @@ pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry
     note(draft, entry, fate);
 }
 
-/// Records that staff ordered another variant for an entrant, whose entry is passed over while that
-/// order is unpaid.
+/// Records for the draw's report that staff ordered another variant for an entrant, whose entry is
+/// skipped while that order is unpaid. If the draw has already reached the entry, its place counts
+/// as removed by the shop.
 pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     note(
         draft,
@@ -104,7 +110,8 @@ pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &Wait
     );
 }
 
-/// Records the lower quantity of an entry that has kept its place.
+/// Sets the quantity of an entry's place in the draw's report, after the entry was reduced. Does
+/// nothing if the draw has not reached the entry.
 pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, quantity: u32) {
     if let Some(place) = of_entry(draft, entry) {
         store(draft, DrawPlace { quantity, ..place });
@@ -124,7 +131,8 @@ pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
     }
 }
 
-/// Sets the status of the place behind an order line that was paid for or lost units.
+/// Sets the status of the draw place that won this order line, if any, after the line was paid for
+/// or lost units. A place that the shop removed keeps that status.
 pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
@@ -153,8 +161,9 @@ pub(crate) fn release<V: View>(
     settle(draft, line, fate);
 }
 
-/// Records that staff entered a withdrawal for a winner, which nobody else can verify. If it `removes` the
-/// units at once, the place counts as removed by the shop. Otherwise it counts as an act.
+/// Records in the draw's report that staff entered a winner's withdrawal from the purchase, which
+/// nobody else can verify. If it `removes` the units at once, the place counts as removed by the
+/// shop. Otherwise it is listed as a staff intervention.
 pub(crate) fn note_withdrawal_by_staff<V: View>(
     draft: &mut Draft<'_, V>,
     line: &Line,
@@ -167,7 +176,8 @@ pub(crate) fn note_withdrawal_by_staff<V: View>(
     }
 }
 
-/// Changes the count of places that ended because their order was closed in the other shop.
+/// For each line of the order that was won in a draw, adds `change` to that draw's count of places
+/// whose order was closed in the external shop.
 pub(crate) fn count_closed_elsewhere<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -181,7 +191,8 @@ pub(crate) fn count_closed_elsewhere<V: View>(
     }
 }
 
-/// Records that staff prevent a winner from paying for this order.
+/// Marks the draw places that won this order as blocked by staff, if it is unpaid. If it then ends
+/// unpaid, they count as removed by the shop.
 pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
         if let Some(place) = of_line(draft, line) {
@@ -190,7 +201,8 @@ pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Orde
     }
 }
 
-/// Records that a blocked customer cannot pay for the orders that they won.
+/// Marks the draw places of all the customer's unpaid orders as blocked by staff, since a blocked
+/// customer cannot pay.
 pub(crate) fn mark_customer_blocked<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     for order in unpaid::of_customer(draft, customer) {
         mark_order_blocked(draft, &order);
@@ -206,8 +218,9 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
     draft.get::<DrawPlace>((sale, place)).map(|row| *row)
 }
 
-/// Records an entry's new status: in its place if the cursor has reached it, otherwise as an early
-/// status.
+/// Records an entry's new status for the draw's report: in its place if the draw has reached it,
+/// and otherwise in an `EarlyStatus` row that applies once it does. Does nothing for an entry
+/// outside a draw.
 fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
@@ -224,7 +237,8 @@ fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceSta
     }
 }
 
-/// Adds `change` to the count of entries of this quantity that staff removed before their turn.
+/// Adds `change` to the count of entries for `early.quantity` units that staff removed before the
+/// draw reached them.
 fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change: i32) {
     let sale = early.sale;
     let row = draft.get::<RemovedAhead>(sale);
@@ -239,7 +253,8 @@ fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change:
     }
 }
 
-/// Sets a place's next status. `RemovedByShop` is kept: only a new order replaces it.
+/// Sets a draw place's status to `fate`, unless it is `RemovedByShop`, which only a new order
+/// replaces. If staff blocked the place, `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
 fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatus) {
     let is_by_shop =
         place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);

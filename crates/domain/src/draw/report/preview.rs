@@ -21,8 +21,9 @@ use crate::waitlist::queue;
 
 const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
 
-/// Returns the interventions that a command would add, at once or at an entrant's turn: each
-/// affected sale, with the field of its report that would grow.
+/// Dry-runs a command, and returns the interventions in draws that it would cause, now or when a
+/// draw reaches the affected entrant. Each pair is a sale and the field of its report that would
+/// grow.
 pub fn interventions(
     view: &impl View,
     command: &Command,

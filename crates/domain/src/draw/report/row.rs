@@ -163,7 +163,7 @@ impl DrawReport {
         PlaceStatus::ALL.iter().zip(self.fates).find(|it| *it.0 == fate).map_or(0, |it| it.1)
     }
 
-    /// How many places the cursor has reached.
+    /// Returns how many places the draw has processed so far, whatever their status.
     pub fn reached(&self) -> u32 {
         self.fates.into_iter().fold(0, u32::saturating_add)
     }

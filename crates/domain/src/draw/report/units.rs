@@ -94,7 +94,9 @@ pub(crate) fn count<V: View>(
     outcome.store(draft);
 }
 
-/// Records that a sale was closed or called off. Must run before its waitlist is closed.
+/// Records in the draw's report, if there is one, that its sale was closed or called off. Available
+/// units that an entrant could have had count as `past_entrants`. Must run before the waitlist is
+/// closed.
 pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, pool: &Pool) {
     let outcome = DrawReport::of(draft, sale.id).filter(|it| it.state != state_of(sale));
     if let Some(mut outcome) = outcome {
@@ -111,8 +113,9 @@ const fn state_of(sale: &Sale) -> ReportState {
     }
 }
 
-/// Records that free units leave the draw. They count as `past_entrants` if an entrant could have
-/// been served.
+/// Adds `quantity` units that leave the draw to the report's `past_entrants`, if an entrant could
+/// have been served. The first time, also lists this sale in the reports of the product's later
+/// draws. The caller stores `outcome`.
 fn pass<V: View>(
     draft: &mut Draft<'_, V>,
     outcome: &mut DrawReport,
