@@ -26,7 +26,8 @@ const LEADER_WAIT_MAX: Duration = Duration::from_millis(750);
 /// The pause before a reader asks again.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// Makes sure that reads from now on see everything decided before the call.
+/// Gets a read index from the leader and waits until it is applied here, so that later reads see
+/// everything committed before the call. Returns the applied revision.
 pub(crate) async fn linearize(core: &Arc<Core>) -> Result<Revision, Failure> {
     if let Some(stale) = seeded::stale_read(core.leadership.is_leader(), &core.state) {
         return Ok(stale);

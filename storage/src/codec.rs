@@ -126,14 +126,15 @@ impl Decoder for ExactDecoder<'_> {
     }
 }
 
-/// Encodes a value in the version that a cluster at `level` stores.
+/// Encodes a value in the format version used at feature level `level`, prefixed with that version.
 pub fn encode_at<T: Versioned>(value: &T, level: Level) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ENCODE_BYTES_GUESS);
     encode_at_onto(value, level, &mut bytes);
     bytes
 }
 
-/// Appends what [`encode_at`] returns.
+/// Appends a value to `bytes` in the format version used at feature level `level`, like
+/// [`encode_at`].
 pub fn encode_at_onto<T: Versioned>(value: &T, level: Level, bytes: &mut Vec<u8>) {
     let version = T::version_at(level);
     bytes.push(version);

@@ -63,7 +63,8 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the error for a required file: if it is absent, the directory is damaged, not new.
+    /// Converts the error from opening a required file. "Not found" becomes `Corrupt`, because the
+    /// directory is damaged rather than new; anything else becomes `Io`.
     pub(crate) fn missing(path: &Path, error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::NotFound {
             Self::corrupt(path, "it is missing; a node never starts without it")

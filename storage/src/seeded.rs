@@ -20,7 +20,8 @@ pub(crate) fn unless<E>(bug: Bug, step: impl FnOnce() -> Result<(), E>) -> Resul
     if armed(bug) { Ok(()) } else { step() }
 }
 
-/// [`Bug::ReceiptNotInSnapshot`]: the index that a snapshot does not bring back.
+/// Returns the receipts index if [`Bug::ReceiptNotInSnapshot`] is armed, so that it is left empty
+/// when a snapshot is installed. Otherwise returns `None`.
 pub(crate) fn index_lost_with_snapshot() -> Option<TableId> {
     armed(Bug::ReceiptNotInSnapshot).then_some(ReceiptsByScope::TABLE)
 }
@@ -46,7 +47,8 @@ pub(crate) fn purged_upto(last: u64) -> u64 {
     if armed(Bug::PurgeTooFar) { last + PURGED_TOO_FAR } else { last }
 }
 
-/// [`Bug::AckBeforeFsync`] and [`Bug::VoteNotSynced`]: whether a commit of the log is synced.
+/// Returns whether to sync a write to the log: always, unless it has `appends` and
+/// [`Bug::AckBeforeFsync`] is armed, or has `votes` and [`Bug::VoteNotSynced`] is armed.
 pub(crate) fn log_syncs(appends: bool, votes: bool) -> bool {
     !(appends && armed(Bug::AckBeforeFsync) || votes && armed(Bug::VoteNotSynced))
 }

@@ -34,7 +34,7 @@ pub(super) fn is_embedded(path: &str) -> bool {
     rest.and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
 }
 
-/// Returns whether the page at this path shows staff a draft.
+/// Returns whether this is the path of a preview page, on which staff see a draft.
 pub(super) fn is_preview(path: &str) -> bool {
     path.trim_end_matches('/').ends_with("/preview")
 }
@@ -59,7 +59,8 @@ pub(super) fn is_sale(target: &str) -> bool {
     target.starts_with("sal_")
 }
 
-/// Whether the page at this path is the same for everyone, and made from calls of the API.
+/// Returns whether the page at this path is built from API calls and is the same for every visitor:
+/// the home page, the sitemap, and the public pages of sales and products.
 pub(super) fn is_shared(path: &str) -> bool {
     let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
     matches!(
@@ -71,7 +72,7 @@ pub(super) fn is_shared(path: &str) -> bool {
     )
 }
 
-/// Returns the media type of the file for crawlers at this path, if there is one.
+/// Returns the media type if the path is `robots.txt` or `sitemap.xml`, and `None` otherwise.
 pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
     match path.trim_matches('/') {
         "robots.txt" => Some("text/plain; charset=utf-8"),

@@ -23,7 +23,8 @@ impl Admission {
         Self { limit, in_flight: AtomicUsize::new(0), draining: AtomicBool::new(false) }
     }
 
-    /// Admits a command; `None` if too many are in flight.
+    /// Admits a command, which counts as in flight until the permit is dropped. Returns `None` if
+    /// too many are in flight.
     pub(crate) fn enter(self: &Arc<Self>) -> Option<Permit> {
         let before = self.in_flight.fetch_add(1, Ordering::Relaxed);
         let permit = Permit(Arc::clone(self));

@@ -103,7 +103,8 @@ pub(crate) async fn run(
     }
 }
 
-/// Adds proposals until the batch is large enough, or the node stops.
+/// Moves proposals from `queue` to `batch`, waiting until the batch has at least `ENOUGH` or the
+/// queue closes.
 async fn fill<T>(queue: &mut mpsc::Receiver<T>, batch: &mut Vec<T>) {
     while batch.len() < ENOUGH && queue.recv_many(batch, ENOUGH).await > 0 {}
 }

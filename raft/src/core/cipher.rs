@@ -16,14 +16,17 @@ pub(crate) struct CipherSlot(OnceLock<Arc<dyn Cipher>>);
 pub(crate) struct NoKeysYet;
 
 impl CipherSlot {
-    /// Sets the keys. Only the first call has an effect.
+    /// Sets the cipher that encrypts backups and the log archive. Only the first call has an
+    /// effect.
     pub(crate) fn set(&self, cipher: Arc<dyn Cipher>) {
         self.0.get_or_init(|| cipher);
     }
 
-    /// Returns how files with these rows are encrypted. They are not encrypted at level 1, where
-    /// the previous release has to read them, or before there is a keyring, which is the first
-    /// thing a shop stores.
+    /// Returns the cipher and active key version for encrypting backups and log archive files.
+    /// Fails if encryption is required but no cipher is set yet.
+    ///
+    /// `None` means no encryption: at feature level 1, where the previous release has to read the
+    /// files, or before `rows` has a keyring, which is the first thing a shop stores.
     pub(crate) fn encryption(
         &self,
         rows: &impl View,

@@ -53,17 +53,20 @@ impl Clock {
         self.ahead_ms.store(ms, Ordering::Relaxed);
     }
 
-    /// Records how far log time is ahead of the clocks; 0 if it is not.
+    /// Records by how many ms log time (the newest entry's timestamp) is ahead of the nodes'
+    /// clocks; 0 if it is not.
     pub(crate) fn set_log_time_ahead(&self, ms: i64) {
         self.log_time_ahead_ms.store(ms, Ordering::Relaxed);
     }
 
-    /// How far log time is ahead of the clocks, because one was wrong when it led; 0 if it is not.
+    /// Returns by how many ms log time (the newest entry's timestamp) is ahead of the nodes'
+    /// clocks, or 0. It gets ahead when a leader's clock is wrong.
     pub(crate) fn log_time_ahead_ms(&self) -> i64 {
         self.log_time_ahead_ms.load(Ordering::Relaxed)
     }
 
-    /// Returns the machine's clock, whether or not it is trusted.
+    /// Returns the machine's time in ms since 1970, plus any offset that tests inject. The guard
+    /// against clock jumps is not applied.
     pub(crate) fn wall(&self) -> i64 {
         wall_ms() + self.offset_ms + firstcome_fault::clock_offset_ms()
     }
@@ -81,7 +84,8 @@ impl Clock {
         self.now_plus(self.ahead_ms.load(Ordering::Relaxed))
     }
 
-    /// Returns the time to stamp with if the test clock is this far ahead.
+    /// Returns the timestamp for a new log entry like `now`, but adds `ahead_ms` instead of the
+    /// stored test clock offset.
     pub(crate) fn now_plus(&self, ahead_ms: i64) -> Millis {
         let now = self.read(self.wall(), Instant::now());
         Millis::new(now.saturating_add(ahead_ms).max(0))
@@ -114,7 +118,8 @@ impl Clock {
         self.is_fit.load(Ordering::Relaxed)
     }
 
-    /// Its offset from the voters' median, in ms.
+    /// Returns how many ms this node's clock was ahead of the voters' median at the last
+    /// comparison; negative if it was behind.
     pub(crate) fn offset_ms(&self) -> i64 {
         self.offset_from_median_ms.load(Ordering::Relaxed)
     }
@@ -134,10 +139,11 @@ pub(crate) fn wall_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// Whether this node's clock is fit to lead, given the other voters' offsets from it in ms.
+/// Decides whether this node's clock is within `max_ms` of the voters' median, and so fit to lead.
+/// `offsets` are the other voters' differences from it in ms.
 ///
-/// `None`: unknown, the last verdict stands. The clocks of a majority (this node included) must be
-/// known, and if an even number of clocks disagrees, neither half can be called right.
+/// Returns `None` if the known clocks, this one included, are no majority, or split into two equal
+/// halves that disagree. The caller then keeps its last verdict.
 pub(crate) fn verdict(offsets: &[i64], voters: usize, max_ms: i64) -> Option<bool> {
     let mut all: Vec<i64> = offsets.to_vec();
     all.push(0);

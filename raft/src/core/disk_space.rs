@@ -46,7 +46,8 @@ impl DiskSpace {
         self.is_low_for_majority.load(Ordering::Relaxed)
     }
 
-    /// Records how many of the other voters have a disk that is almost full.
+    /// Records whether a majority of the `voters` is low on disk space, given that `others` of
+    /// them, besides this node, are.
     pub(crate) fn record_peers(&self, others: usize, voters: usize) {
         let all = others + usize::from(self.is_low());
         self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);

@@ -34,7 +34,7 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
     }
 }
 
-/// Runs work that may block for long, beside the tasks of the runtime.
+/// Runs `work` on tokio's blocking thread pool and returns its result. A simulation runs it inline.
 pub(crate) async fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {

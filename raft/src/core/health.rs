@@ -78,7 +78,8 @@ impl Health {
         nonce != 0 && nonce == self.probe_nonce.load(Ordering::Relaxed)
     }
 
-    /// Returns whether to log a refused peer now.
+    /// Rate-limits log messages about refused peers: returns `true` at most once per
+    /// `REFUSAL_LOG_PERIOD`. Returning `true` starts the next period.
     pub(crate) fn may_log_refusal(&self) -> bool {
         let mut logged_at = self.refusal_logged_at.lock();
         let is_due = logged_at.is_none_or(|at| at.elapsed() >= REFUSAL_LOG_PERIOD);

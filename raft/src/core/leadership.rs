@@ -75,7 +75,7 @@ impl Leadership {
         }
     }
 
-    /// Everything openraft tells about this node.
+    /// Returns the watch channel with openraft's metrics for this node.
     pub(crate) const fn metrics(&self) -> &WatchReceiverOf<TypeConfig, Metrics> {
         &self.metrics
     }
@@ -90,13 +90,15 @@ impl Leadership {
         *self.heard_leader.lock() = Some(Instant::now());
     }
 
-    /// Notes that this node has ended the lease of its leader.
+    /// Records the time at which this follower gave up on its leader and expired the leader's lease
+    /// early. `has_leader_returned` reads it.
     pub(crate) fn end_lease(&self) {
         *self.lease_ended.lock() = Some(Instant::now());
     }
 
-    /// Returns whether a leader was heard recently, and after the lease was ended. openraft does
-    /// not renew an ended lease, so this substitutes for it.
+    /// Returns whether a leader was heard from recently, and later than the last `end_lease` call;
+    /// `false` if there was no such call. This check is needed because openraft does not renew an
+    /// ended lease.
     pub(crate) fn has_leader_returned(&self) -> bool {
         let (lease_ended, heard) = (*self.lease_ended.lock(), *self.heard_leader.lock());
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
@@ -109,7 +111,8 @@ impl Leadership {
         *self.transferred_term.lock() = Some(term);
     }
 
-    /// Notes a new leader. The first one that a node sees does not count as a change.
+    /// Records a new leader, wakes the tasks that wait for one, and adds it to the bounded history
+    /// of leader changes. The first leader that this node sees is left out of the history.
     pub(crate) fn record_leader(&self, id: u64, term: u64, name: String, at: Millis) {
         if self.latest.send_replace(Some(id)).is_some() {
             let is_transfer = self.transferred_term.lock().is_some_and(|from| from + 1 == term);
@@ -186,7 +189,9 @@ impl Leadership {
         self.leader_within(self.silence_max)
     }
 
-    /// The leader, if it was heard of within a span of time.
+    /// Returns the leader's id if it was heard from within `span`, and otherwise `None`. If this
+    /// node leads, a majority must have acknowledged it within `span`, and it must not be
+    /// suspended.
     pub(crate) fn leader_within(&self, span: Duration) -> Option<u64> {
         let metrics = self.metrics.borrow_watched();
         let leader = metrics.current_leader?;
@@ -221,8 +226,9 @@ impl Leadership {
         self.metrics.borrow_watched().last_quorum_acked.map(|acked| acked.elapsed())
     }
 
-    /// Records that this node was last in contact with a quorum this long `ago`. The time is kept when the node
-    /// becomes the leader or steps down, for [`Self::had_quorum_within`].
+    /// Records that this node was in contact with a quorum this long `ago`. Ignores `None`, and a
+    /// time before the recorded one. The time is kept across changes of role, for
+    /// [`Self::had_quorum_within`].
     pub(crate) fn record_quorum_contact(&self, ago: Option<Duration>) {
         let mut seen = self.quorum_seen.lock();
         *seen = (*seen).max(ago.and_then(|ago| Instant::now().checked_sub(ago)));
@@ -247,12 +253,12 @@ impl Leadership {
             || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < span)
     }
 
-    /// How to reach a member.
+    /// Returns a member's name and addresses, or `None` if `id` is not a member.
     pub(crate) fn address(&self, id: u64) -> Option<Address> {
         self.metrics.borrow_watched().membership_config.get_node(&id).cloned()
     }
 
-    /// Waits until some leader is known, or `limit` passed.
+    /// Waits until a leader is known and returns its id, or `None` after `limit`.
     pub(crate) async fn wait_leader(&self, limit: Duration) -> Option<u64> {
         let end = tokio::time::Instant::now() + limit;
         loop {

@@ -67,7 +67,8 @@ impl Links {
         peer.vitals = vitals;
     }
 
-    /// Notes a ping that was answered. Returns the state of the link, if that has changed.
+    /// Records an answered ping: marks this channel to the member as unblocked, and stores the
+    /// round trip `took`. Returns the link's new state if it changed.
     pub(crate) fn record_pong(
         &self,
         id: u64,
@@ -81,8 +82,8 @@ impl Links {
         })
     }
 
-    /// Notes that pings have failed for too long. Returns the state of the link, if that has
-    /// changed.
+    /// Marks a channel to a member as blocked, after its pings have failed for too long, and
+    /// forgets the last probe's result. Returns the link's new state if it changed.
     pub(crate) fn record_blocked(&self, id: u64, channel: PingChannel) -> Option<LinkState> {
         self.change(id, |peer| {
             peer.is_blocked[channel as usize] = true;
@@ -90,7 +91,8 @@ impl Links {
         })
     }
 
-    /// Notes what a probe found. Returns the state of the link, if that has changed.
+    /// Stores the state that a probe found for the link to a member, unless the link is blocked.
+    /// Returns the link's new state if it changed.
     pub(crate) fn record_probe(&self, id: u64, found: LinkState) -> Option<LinkState> {
         self.change(id, |peer| {
             if peer.state() != LinkState::Blocked {

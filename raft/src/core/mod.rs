@@ -107,7 +107,8 @@ impl Core {
         Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
     }
 
-    /// Returns whether this node stands for election.
+    /// Returns whether this node may stand for election: its clock agrees with the voters', it has
+    /// not just stepped down over a fault, and it is not suspected to be a clone.
     pub(crate) fn may_lead(&self) -> bool {
         self.clock.is_fit() && !self.leadership.has_given_way() && !self.leadership.is_suspended()
     }
@@ -117,7 +118,8 @@ impl Core {
         self.raft.runtime_config().elect(self.may_lead());
     }
 
-    /// Asks another member on its control connection; `None` without a response in time.
+    /// Sends a request to member `id` on its control connection. Returns `None` if the member is
+    /// unknown, or no response arrives within `limit`.
     pub(crate) async fn call(
         &self,
         id: u64,
@@ -128,7 +130,7 @@ impl Core {
         self.pool.control(id, &address).call(request, limit).await.ok()
     }
 
-    /// Reads rows; if they cannot be read, the process ends.
+    /// Runs `f` on a view of this node's applied state. A storage error is fatal to the node.
     pub(crate) fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
         self.or_fatal(self.state.read(f))
     }
@@ -161,7 +163,8 @@ impl Core {
         self.fatal.set(exit::BUG, reason);
     }
 
-    /// Waits until this node has applied `index`.
+    /// Waits until this node has applied the log `index`. Fails with `RevisionNotReached` after
+    /// `limit`.
     pub(crate) async fn wait_index(&self, index: u64, limit: Duration) -> Result<(), Failure> {
         let reached = tokio::time::timeout(limit, self.applied.reached(index)).await;
         reached.map_err(|_| not_executed(FailureReason::RevisionNotReached))
@@ -189,8 +192,8 @@ impl Core {
         tokio::time::sleep_until(now + period - passed).await;
     }
 
-    /// Waits for `period`. If there is no work, waits until the rows change, for [`IDLE_PAUSE`] at
-    /// most.
+    /// Pauses a polling loop for at least `period`. If `has_work` returns `false`, also waits until
+    /// another entry is applied, for [`IDLE_PAUSE`] at most.
     pub(crate) async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         let shortest = tokio::time::sleep(period);
         // Subscribes before the rows are read, so that no change is missed.

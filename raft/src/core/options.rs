@@ -40,7 +40,8 @@ impl StartupProgress {
         self.checking().unwrap_or_else(|| self.reason.lock().clone())
     }
 
-    /// Returns the progress of the file check, while one runs. It runs in the background.
+    /// Describes how far the background check of the state file's pages has got, or returns `None`
+    /// if no check is running.
     pub(crate) fn checking(&self) -> Option<String> {
         let (read, all) = self.pages.progress()?;
         Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))

@@ -54,7 +54,8 @@ impl OrderArchive {
         found.ok()
     }
 
-    /// Whether each of these files is intact here.
+    /// Verifies these order archive files on this node, and returns for each whether it is intact.
+    /// Marks the bad ones as missing, so that they are fetched again.
     pub(crate) async fn check(&self, ids: &[FileId]) -> Vec<bool> {
         let mut intact = Vec::new();
         for id in ids {

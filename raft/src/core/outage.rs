@@ -50,7 +50,8 @@ impl Outage {
         known.at.elapsed().saturating_add(known.before)
     }
 
-    /// Whether there was no majority for a while, and nobody has told the application yet.
+    /// Returns whether the last recorded quorum is more than `OUTAGE_MIN` ago. On a leader, this
+    /// stays true until it has reported the outage to the application.
     pub(crate) fn is_unreported(&self) -> bool {
         self.time_without_quorum() > OUTAGE_MIN
     }
@@ -67,7 +68,8 @@ impl Outage {
         known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_GRACE
     }
 
-    /// Returns whether it is time to save to disk again that there is a quorum.
+    /// Returns whether the time of the last quorum should be written to disk again, which is once
+    /// per `SAVE_PERIOD`. Returning `true` starts the next period.
     pub(crate) fn is_save_due(&self) -> bool {
         let mut known = self.known.lock();
         let is_due = known.saved.is_none_or(|at| at.elapsed() >= SAVE_PERIOD);

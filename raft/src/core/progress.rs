@@ -52,13 +52,15 @@ pub(crate) struct Progress {
 }
 
 impl Core {
-    /// Returns whether this node has caught up since it started or was cut off.
+    /// Returns whether this node was recently confirmed to be caught up with the leader. The
+    /// confirmation expires after `Options::patience`, unless contact with a quorum renews it.
     pub(crate) fn is_in_sync(&self) -> bool {
         let at = *self.progress.in_sync_at.lock();
         at.is_some_and(|at| at.elapsed() < self.options.patience())
     }
 
-    /// Returns how long this node has led without committing its entries.
+    /// Returns how long this leader's commit index has stood still although entries are waiting. It
+    /// is zero on a follower.
     pub(crate) fn commit_stall(&self) -> Duration {
         self.progress.commit.duration(self.indexes().committed)
     }
@@ -110,7 +112,8 @@ impl Core {
         }
     }
 
-    /// Returns whether the leader, this node or another, has entries that it cannot commit.
+    /// Returns whether the leader, this node or another, has been unable to commit its entries for
+    /// so long that requests fail.
     pub(crate) fn is_leader_stalled(&self) -> bool {
         let told = self.leadership.leader().and_then(|leader| self.links.vitals(leader));
         self.is_stuck(self.commit_stall()) || told.is_some_and(|leader| leader.is_stalled)

@@ -34,7 +34,8 @@ pub(crate) struct Rounds {
 }
 
 impl Rounds {
-    /// Waits for the readers of the next round. `None`: the node is ending.
+    /// Waits for a reader, and takes all queued readers so that they share one read index request.
+    /// After a large batch, pauses briefly first. Returns `None` when the node is stopping.
     pub(crate) async fn next(&mut self) -> Option<Vec<PendingRead>> {
         if let Some(turn) = self.not_before {
             tokio::time::sleep_until(turn).await;
@@ -60,7 +61,8 @@ impl ReadQueue {
         (Self { queue, fresh_since: Mutex::new(None) }, Rounds { queue: waiting, not_before: None })
     }
 
-    /// Waits for a read index. `None`: the node is ending.
+    /// Queues the caller for the next read index request, and returns its result. Returns `None`
+    /// when the node is stopping.
     pub(crate) async fn wait(&self) -> Option<Confirmed> {
         let (answer, confirmed) = oneshot::channel();
         self.queue.send(PendingRead(answer)).ok()?;

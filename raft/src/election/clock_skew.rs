@@ -33,8 +33,8 @@ struct Readings {
     voters: usize,
 }
 
-/// Compares this clock with those of the other voters. A node whose clock is off does not stand
-/// for election, and gives up leadership if it has it.
+/// Periodically compares this node's clock with those of the other voters, and records the result.
+/// A node whose clock is off does not stand for election, and gives up leadership if it has it.
 pub(crate) async fn run(core: Arc<Core>) {
     let max_ms = i64::try_from(core.options.clock_max.as_millis()).unwrap_or(i64::MAX);
     let mut last: Option<bool> = None;
@@ -84,8 +84,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Compares log time with the clocks. It is ahead if a leader's clock was wrong once: log time
-/// never goes back, so only waiting fixes that.
+/// Records how far log time (the last applied timestamp) is ahead of this node's clock, or 0 if by
+/// no more than `max_ms`. Logs when that condition starts and ends. It follows from a leader's
+/// wrong clock, and since log time never goes back, only waiting fixes it.
 fn note_log_time(core: &Core, max_ms: i64) {
     let log_time = core.state.applied().now.get();
     // The clock learns of the test clock's advances with a delay, so they are read from the rows.
@@ -110,7 +111,9 @@ fn note_log_time(core: &Core, max_ms: i64) {
     }
 }
 
-/// Asks the other voters for their time. Also takes note of how full their disks are.
+/// Asks the other voters for their time, and returns their offsets from this node's clock. Also
+/// records whether a majority is low on disk space, and stops this node if a voter says that it was
+/// removed.
 async fn read_clocks(core: &Arc<Core>) -> Readings {
     let membership = core.leadership.metrics().borrow_watched().membership_config.clone();
     let voters: Vec<u64> = membership.voter_ids().collect();

@@ -17,7 +17,7 @@ use crate::membership::admin;
 const PERIOD: Duration = Duration::from_secs(2);
 
 /// Periodically records the free disk space and the state's size, and creates the reserve file when
-/// there is room for it.
+/// there is room for it. A leader whose disk is almost full tries to transfer leadership.
 pub(crate) async fn run(core: Arc<Core>) {
     // The first round does not create the reserve, because startup needs the disk's bandwidth.
     let mut has_started = false;

@@ -18,7 +18,8 @@ use crate::core::Core;
 /// Not the id of a member: those start at 1.
 const NOBODY: u64 = 0;
 
-/// Checks on the leader whenever one of its connections ends.
+/// Whenever a connection from the leader closes, checks whether the leader's process is gone, and
+/// if so starts an election without waiting for the election timeout.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         core.leadership.disconnected.notified().await;

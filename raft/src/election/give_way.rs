@@ -83,7 +83,7 @@ impl Situation<'_> {
 }
 
 /// Periodically checks this node while it leads, and transfers leadership if it is cut off or
-/// stalled and another voter would do better.
+/// stalled and another voter would do better. This node then stays out of elections for `HOLD_OFF`.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut cut_off_checks = 0;
     loop {

@@ -34,7 +34,7 @@ impl LogId {
     }
 }
 
-/// Converts an optional log id, which is how openraft passes them.
+/// Converts an optional log id from openraft's type to the stored type.
 pub(crate) fn log_id(id: Option<&types::LogId>) -> Option<LogId> {
     id.map(LogId::from)
 }

@@ -64,7 +64,8 @@ pub(crate) fn stale_read(is_leader: bool, state: &State) -> Option<Revision> {
     unasked.then(|| state.applied().revision.unwrap_or_default())
 }
 
-/// [`Bug::WipedNodeKeepsId`]: the id of a node that lost its disk, for it to come back under.
+/// If [`Bug::WipedNodeKeepsId`] is armed, returns the old id under which a wiped node wrongly
+/// rejoins: that of the founder called `name`, or else 1. Otherwise returns `None`.
 pub(crate) fn former_id(founders: &BTreeMap<u64, Address>, name: &str) -> Option<u64> {
     let own = founders.iter().find(|(_, address)| address.name == name);
     armed(Bug::WipedNodeKeepsId).then(|| own.map_or(1, |(id, _)| *id))

@@ -24,7 +24,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Duplex for T {}
 
 /// A bound port.
 pub trait Listener: Send + Sync {
-    /// The next connection.
+    /// Polls for the next incoming connection.
     fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<Box<dyn Duplex>>;
 }
 
@@ -32,7 +32,7 @@ pub trait Listener: Send + Sync {
 pub trait Machine: Send + Sync {
     /// The wall clock, in ms since 1970.
     fn wall_ms(&self) -> i64;
-    /// How long the disk takes until it has done what is queued now.
+    /// Returns how long the simulated disk takes to finish the writes that are queued now.
     fn disk_delay(&self) -> Duration;
     /// Binds a port.
     fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>>;
@@ -44,7 +44,8 @@ thread_local! {
     static CURRENT: RefCell<Option<Arc<dyn Machine>>> = const { RefCell::new(None) };
 }
 
-/// Makes `machine` the current one; returns the previous one.
+/// Sets the simulated machine whose clock and network this thread uses, and returns the previous
+/// one.
 pub fn enter(machine: Option<Arc<dyn Machine>>) -> Option<Arc<dyn Machine>> {
     CURRENT.replace(machine)
 }
@@ -57,7 +58,7 @@ fn no_machine() -> io::Error {
     io::Error::other("no machine is current: a node runs outside its turn")
 }
 
-/// What the current machine's wall clock says.
+/// Returns the current simulated machine's time in ms since 1970, or 0 if no machine is set.
 pub fn wall_ms() -> i64 {
     current().map_or(0, |machine| machine.wall_ms())
 }

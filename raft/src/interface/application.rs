@@ -20,12 +20,13 @@ pub enum EarlyAnswer {
 
 /// The application of a node; called on any node, from any task, and must not block.
 pub trait Application: Send + Sync + 'static {
-    /// Answers a command from rows alone. `None`: propose it. Asked for every command, so it must
-    /// be cheap for those that are never answered early.
+    /// Answers a command from the local state, without a log entry. Returns `None` if it must be
+    /// proposed. This is called for every command, so it must be cheap for those that are never
+    /// answered early.
     ///
-    /// The answer must be what applying the command to these rows would give, and must change no
-    /// row. The caller ensures that the rows are as current as the answer needs. `clock` is this
-    /// node's time, or `None` if its clock is skewed; log time is in the rows.
+    /// The answer must be what applying the command to `rows` would give, and must change no row.
+    /// The caller ensures that `rows` is as current as the answer needs. `clock` is this node's
+    /// time, or `None` if its clock is skewed; log time is in `rows`.
     fn answer_early(
         &self,
         command: &Command,
@@ -38,8 +39,8 @@ pub trait Application: Send + Sync + 'static {
         false
     }
 
-    /// Whether an operator needs a command to repair the cluster. All others are refused while no
-    /// state hash has a majority.
+    /// Returns whether this command is one that operators use to repair the cluster. All other
+    /// commands are refused while the voters' state hashes differ without a majority.
     fn is_for_repair(&self, _command: &Command) -> bool {
         false
     }
@@ -56,31 +57,36 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Returns whether nobody has claimed the cluster yet. An unclaimed cluster stops if it turns
-    /// out to have been formed in place of an existing one.
+    /// Returns whether the cluster is still unclaimed, as a shop is until it has an admin. An
+    /// unclaimed cluster stops if it turns out to have been formed in place of an existing one.
     fn is_unclaimed(&self, _rows: &ReadView) -> bool {
         false
     }
 
-    /// What the leader should propose now because time has passed. Asked every 20 ms, so it must
-    /// be cheap. Two leaders may propose it at once.
+    /// Returns the command that runs the timers due at `now`, for the leader to propose, or `None`
+    /// if none is due. This is called every 20 ms, so it must be cheap. Two leaders may propose the
+    /// command at once.
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command>;
 
-    /// What the leader should propose to clean up. Asked once a minute.
+    /// Returns a cleanup command for the leader to propose, or `None` if there is nothing to clean
+    /// up. This is called once a minute.
     fn housekeeping(&self, rows: &ReadView, now: Millis) -> Option<Command>;
 
-    /// How far log time is ahead of the clocks, in ms: for tests that do not want to wait.
+    /// Returns by how many ms the test clock has been advanced, which tests do to avoid waiting.
+    /// The offset is added to the timestamps of new entries. The default is 0.
     fn ahead_ms(&self, _rows: &ReadView) -> i64 {
         0
     }
 
-    /// The log time that a restore or a recovery went back to, until an operator has dealt with it.
+    /// Returns the log time that a restore or recovery rolled the data back to. Returns `None` if
+    /// there was none, or an operator has acknowledged it.
     fn restored_to(&self, _rows: &ReadView) -> Option<Millis> {
         None
     }
 
-    /// What the leader should propose before anything else when there was no majority from `since`
-    /// until `now`. Also asked while there is one, to know whether it would matter.
+    /// Returns the command that the leader must propose first after the cluster had no quorum from
+    /// `since` until `now`, or `None` if none is needed. This is also called in normal operation,
+    /// to learn whether an outage would matter.
     fn after_outage(&self, _rows: &ReadView, _since: Millis, _now: Millis) -> Option<Command> {
         None
     }

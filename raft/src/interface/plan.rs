@@ -128,7 +128,8 @@ impl ClusterStatus {
         Ok(after)
     }
 
-    /// Refuses to let a member go until enough of the remaining voters have the order archive.
+    /// Fails unless at least `needed` of the voters that remain after `change` have every file of
+    /// the order archive.
     fn require_order_archive(&self, change: MembershipChange, needed: usize) -> Result<(), String> {
         let copies =
             |member: &Member| member.report.as_ref().map(|it| it.order_archive).unwrap_or_default();
@@ -166,7 +167,7 @@ impl ClusterStatus {
         Ok(())
     }
 
-    /// The voters after a change.
+    /// Returns the members that would be voters after `change`, or the current voters for `None`.
     fn voters(&self, change: Option<MembershipChange>) -> impl Iterator<Item = &Member> + Clone {
         use MembershipChange::{Demote, Promote, Remove, Replace};
         self.members.iter().filter(move |member| match change {

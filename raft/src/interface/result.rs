@@ -42,12 +42,12 @@ pub struct Failure {
     pub executed: Executed,
 }
 
-/// A failure of something that certainly did not run.
+/// Builds the failure for a request that certainly was not executed.
 pub(crate) fn not_executed(reason: FailureReason) -> Failure {
     Failure { reason, executed: Executed::No }
 }
 
-/// The failure of something that may have run.
+/// Builds the failure for a request that may or may not have been executed.
 pub(crate) fn outcome_unknown() -> Failure {
     Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe }
 }

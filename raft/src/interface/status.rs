@@ -55,7 +55,8 @@ pub const CLONED: &str = "cloned";
 const LAG_MAX: u64 = 10_000;
 
 impl Member {
-    /// Whether it has to catch up before the cluster can rely on it.
+    /// Returns whether the member lags by more than `LAG_MAX` entries, and so must catch up before
+    /// the cluster can rely on it. Returns `false` if its lag is unknown.
     pub fn is_behind(&self) -> bool {
         self.lag.is_some_and(|lag| lag > LAG_MAX)
     }
@@ -66,7 +67,7 @@ impl Member {
         self.is_reachable() && self.vitals.as_ref().is_some_and(|vitals| !vitals.is_ready)
     }
 
-    /// Whether it was asked and answered.
+    /// Returns whether the member answered the status request. Returns `false` if it was not asked.
     pub const fn is_reachable(&self) -> bool {
         self.report.is_some()
     }
@@ -179,7 +180,8 @@ impl CertificateUsage {
         }
     }
 
-    /// The setting that names its file.
+    /// Returns the name of the setting that configures this kind of certificate, such as
+    /// `tls.cert`.
     pub const fn setting(self) -> &'static str {
         match self {
             Self::Node => "tls.cert",
@@ -261,8 +263,8 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
-    /// Returns whether a member is not ready although others are. Without a leader that commits
-    /// nobody is, and that says nothing about the member.
+    /// Returns whether a member reports that it is not ready while another member is ready. If none
+    /// is ready, the cluster lacks a working leader, which says nothing about this member.
     pub fn is_left_out(&self, member: &Member) -> bool {
         member.is_unready()
             && self

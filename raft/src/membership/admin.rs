@@ -40,8 +40,9 @@ fn rejected(reason: impl Into<String>) -> PeerError {
     PeerError::Rejected(reason.into())
 }
 
-/// Has the leader execute a request, wherever it is, even if the caller goes away: removing the
-/// leader takes one step on it and another one on its successor.
+/// Has the leader execute an admin request, with retries, and returns the id of the member
+/// concerned. The work continues if the caller is cancelled, because removing the leader takes one
+/// step on it and another on its successor.
 pub(crate) async fn send_to_leader(
     core: &Arc<Core>,
     request: AdminRequest,
@@ -134,8 +135,9 @@ pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(
     propose::propose_with_retries(core, &command).await.map(drop).map_err(|_| PeerError::NoQuorum)
 }
 
-/// The members, unless a change is in progress: a second change would be computed from voters
-/// that are on their way out, perhaps including the leader.
+/// Returns `seen` unchanged, or fails as busy if it is a joint configuration, in which a change of
+/// voters is under way. A second change would be computed from voters that are on their way out,
+/// perhaps including the leader.
 fn require_uniform_config(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, PeerError> {
     if seen.membership().get_joint_config().len() > 1 {
         return Err(rejected(BUSY));
@@ -181,8 +183,9 @@ async fn change(
     }
 }
 
-/// The log id of a change of voters whose first step is committed and whose second is not. Until
-/// then a majority of the old voters is needed as well.
+/// Returns the log id of the current membership if it is a committed joint configuration, and
+/// otherwise `None`. In that state a change of voters is half done, and a majority of the old
+/// voters is still needed too.
 pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     let metrics = core.leadership.metrics().borrow_watched();
     let seen = &metrics.membership_config;
@@ -191,8 +194,9 @@ pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     seen.log_id().filter(|_| is_half && is_decided)
 }
 
-/// Takes the second step of a change of voters, if this node leads. Normally the caller of the
-/// first step does that, unless its leader went away or the step was refused.
+/// Completes a half-done change of voters, if this node leads with a quorum. If it is not among the
+/// new voters, it transfers leadership instead. Normally the caller of the first step completes the
+/// change, unless its leader went away or the step was refused.
 pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
     if !core.leadership.is_leader() || !core.leadership.has_quorum() {
         return;
@@ -214,7 +218,9 @@ pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
     }
 }
 
-/// Adds an empty, waiting node as a learner.
+/// Adds the empty node that waits at `address` as a learner, gives it its identity, and returns its
+/// new id. First removes a learner left by an interrupted attempt. A join that the node itself
+/// initiated is entered in the audit log.
 async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result<u64, PeerError> {
     if core.options.peer_listen.is_none() {
         return Err(rejected(
@@ -286,8 +292,9 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
     )))
 }
 
-/// Changes where a member is reached, if it answers there: an address of another node would give it two
-/// votes.
+/// Changes the API and peer addresses of member `id`, and returns `id`. Fails unless that member
+/// answers at `peer`, because another node there would get two votes. A move that the node itself
+/// initiated is entered in the audit log.
 async fn move_member(
     core: &Arc<Core>,
     id: u64,
@@ -319,8 +326,9 @@ async fn move_member(
 /// How often a node that has moved announces its new address.
 const ANNOUNCE_PERIOD: Duration = Duration::from_secs(2);
 
-/// Announces this node's address if its settings differ from what the cluster has. The leader may
-/// be unable to reach it at the old address, so it asks every member.
+/// Keeps asking the cluster to record this node's configured addresses, and returns once the
+/// membership has them. It asks every member, because the leader may be unable to reach this node
+/// at the old address.
 pub(crate) async fn announce(core: Arc<Core>) {
     let Options { api, peer, .. } = &core.options;
     let mut refused = None;
@@ -347,7 +355,8 @@ pub(crate) async fn announce(core: Arc<Core>) {
     }
 }
 
-/// Has the leader execute a request when this node does not know who leads.
+/// Sends an admin request to each member in turn, for when the leader is unknown. Returns the first
+/// success or rejection, or else `NotLeader`.
 async fn try_each_member(
     core: &Arc<Core>,
     seen: &StoredMembership,
@@ -373,7 +382,9 @@ pub(crate) fn matched(core: &Core, id: u64) -> Option<u64> {
     replication.get(&id)?.as_ref().map(|log_id| log_id.index)
 }
 
-/// Changes a member's role or drain state, if the cluster can currently afford it.
+/// Promotes, demotes, removes, replaces, drains or undrains a member, unless `ClusterStatus::plan`
+/// refuses that. If this leader would lose its own vote, it transfers leadership and returns
+/// `NotLeader`, so that the caller retries on the successor.
 async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerError> {
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let seen = require_uniform_config(core.membership())?;
@@ -412,7 +423,8 @@ async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerErr
     change(core, &seen, step, retain).await
 }
 
-/// Tells a member whether it is drained. The leader hands over first.
+/// Marks member `id` as drained, so that clients avoid it, or clears that mark. To drain itself,
+/// this leader first transfers leadership.
 async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), PeerError> {
     if id == core.id() {
         if is_drained {
@@ -449,7 +461,8 @@ async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
     }
 }
 
-/// Hands leadership over and waits until it has moved.
+/// Transfers leadership to the voter `to`, or for `None` to the eligible voter with the longest
+/// log. Waits until it has taken over, and returns its id.
 pub(crate) async fn transfer_leadership(
     core: &Arc<Core>,
     to: Option<u64>,

@@ -93,8 +93,9 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
     }
 }
 
-/// Measures the syncs of the log. A leader with a slow disk hands over to a voter whose disk is at
-/// least twice as fast, so leadership stays where it is when all disks are slow.
+/// Periodically records the log's mean fsync time. A leader with a slow disk transfers leadership
+/// to a voter whose disk is at least twice as fast, so leadership stays where it is when all disks
+/// are slow.
 pub(crate) async fn watch_disk(core: Arc<Core>) {
     let (mut count_before, mut sum_before) = core.log.syncs().total();
     let mut measured_at = Instant::now();
@@ -133,7 +134,8 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
 /// How often a leader looks for a change of voters that is half done.
 const CHANGE_PERIOD: Duration = Duration::from_secs(1);
 
-/// Finishes changes of voters that have stopped between their two steps.
+/// Periodically looks for a change of voters that is stuck in its joint configuration, and
+/// completes it if this node leads.
 pub(crate) async fn finish_joint_changes(core: Arc<Core>) {
     let mut before = None;
     loop {

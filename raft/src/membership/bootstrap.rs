@@ -102,13 +102,15 @@ pub(crate) async fn first_start(
     }
 }
 
-/// Fails if this node has another node's certificate, and refuses such renewals from then on.
+/// Pins this node's TLS certificate, if it has one, to node `id`, so that later renewals for
+/// another node are refused. Fails if the certificate is for another node.
 pub(crate) fn pin_certificate(options: &Options, id: u64) -> Result<(), StartError> {
     let checked = options.peer_keys.pin_id(id);
     checked.map_err(|why| StartError::Certificate(format!("tls.cert: {why}")))
 }
 
-/// The members of a first start: ids 1..n in list order.
+/// Returns a new cluster's members: the configured peers, numbered from 1 in list order, or this
+/// node alone if there are none.
 pub(crate) fn initial_members(options: &Options) -> BTreeMap<u64, Address> {
     let address =
         |p: &Peer| Address { name: p.name.clone(), api: p.api.clone(), peer: p.peer.clone() };
@@ -118,7 +120,8 @@ pub(crate) fn initial_members(options: &Options) -> BTreeMap<u64, Address> {
     (1..).zip(peers.iter().map(address)).collect()
 }
 
-/// Writes the first log entry, if this node is the one to do so and none exists.
+/// Initializes a new cluster by writing its first membership entry. Does nothing unless this is
+/// node 1, its log is unused, and it is bootstrapping or has no peers.
 pub(crate) async fn initialize(
     options: &Options,
     node_id: u64,
@@ -233,8 +236,9 @@ pub(crate) async fn contact_certified(
     call(address, (&options.peer_keys, 0), options.connect_timeout, request).await
 }
 
-/// Sends one request to a peer address. A first contact has no member id, so `nonce` takes its place in
-/// the greeting: see [`super::clone_check`].
+/// Sends one bootstrap request to `address`, and returns the reply and the node id in the peer's
+/// certificate, if any. The handshake carries `nonce` in place of a member id, so that a node can
+/// recognize its own probe: see [`super::clone_check`].
 pub(super) async fn call(
     address: &str,
     (keys, nonce): (&PeerKeys, u64),
@@ -346,8 +350,8 @@ async fn wait_for_adoption(
     }
 }
 
-/// Asks the peers of `options.join` in turn until their leader adopts this node. Returns only if it is
-/// refused.
+/// Asks the peers of `options.join` in turn to add this node, until their leader does. Returns only
+/// if this node is refused or incompatible; after success, the future stays pending.
 async fn request_join(options: &Options) -> StartError {
     let Options { name, api, peer, cluster_name, join, .. } = options.clone();
     let request =
@@ -399,9 +403,10 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     }
 }
 
-/// Stops this node if it has bootstrapped a second cluster by mistake: its cluster has no admin
-/// yet, and a member of another cluster connects. The caller has proved that it has this node's key
-/// or authority, and expects one of its own members at this address.
+/// Stops this node, and writes a marker file that prevents its restart, if it has bootstrapped a
+/// second cluster by mistake: its cluster has no admin yet, and `hello` is from another cluster.
+/// That peer has proved that it has this node's key or authority, and expects one of its own
+/// members at this address.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A cluster that was restored or recovered was made on purpose.
@@ -440,8 +445,8 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     }
 }
 
-/// Fails if the node was once stopped as part of a second cluster, whether or not the old cluster
-/// still calls.
+/// Fails if the data directory has the marker file that says that this node formed a second cluster
+/// by mistake. This keeps the node down even if the original cluster no longer contacts it.
 pub(crate) fn refuse_if_formed_twice(options: &Options) -> Result<(), StartError> {
     let Ok(why) = options.disk.read(&options.data_dir.join(FORMED_TWICE)) else { return Ok(()) };
     Err(StartError::Failed { code: exit::IDENTITY, reason: String::from_utf8_lossy(&why).into() })

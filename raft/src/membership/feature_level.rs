@@ -21,7 +21,9 @@ use crate::write::propose;
 /// Pause between two tries. The first requests wait for it.
 const PERIOD: Duration = Duration::from_millis(10);
 
-/// Raises the level of a new cluster, or sees that another leader has, and then admits commands.
+/// Waits until a new cluster has its initial feature level, raising the level if this node leads,
+/// and then lets the node accept commands. Returns at once if the node's identity names no such
+/// level.
 pub(crate) async fn run(core: Arc<Core>) {
     let Some(wanted) = core.identity.first_level.map(Level) else { return };
     while !is_settled(&core, wanted).await {
@@ -30,8 +32,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     core.awaits_first_level.store(false, Ordering::Release);
 }
 
-/// Raises a new cluster's feature level one step towards `wanted`, if this node leads. Returns
-/// whether no step is left.
+/// Raises a new cluster's feature level one step towards `wanted`, if this node leads and all
+/// members answer. Returns `true` when raising is over: the level is reached, the cluster is in
+/// use, or a member's release is too old.
 async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
     // A new leader may not have applied everything yet.
     let leads = core.leadership.is_leader() && read_index::linearize(core).await.is_ok();

@@ -24,7 +24,8 @@ const WAIT_MAX: Duration = Duration::from_secs(2);
 /// How often a node compares its hash with those of the voters.
 const PERIOD: Duration = Duration::from_secs(5);
 
-/// This node's hash right after `revision`.
+/// Waits briefly for `revision` to be applied, and returns this node's state hash right after it.
+/// Returns `None` if it is not reached in time, or the hash is no longer remembered.
 pub(crate) async fn local(core: &Core, revision: u64) -> Option<u128> {
     core.wait_requested_index(revision, WAIT_MAX).await.ok()?;
     core.state.hash_at(Revision::new(revision)).map(|hash| hash.0)
@@ -40,7 +41,8 @@ async fn of_member(core: &Core, id: u64, revision: u64) -> Option<u128> {
     }
 }
 
-/// Every member's hash right after `revision`.
+/// Asks every member for its state hash right after `revision`. A member that cannot tell is listed
+/// without a hash.
 pub(crate) async fn of_all_members(core: &Core, revision: u64) -> Vec<NodeHash> {
     let seen = core.membership();
     join_all(seen.nodes().map(|(id, node)| async move {
@@ -50,7 +52,8 @@ pub(crate) async fn of_all_members(core: &Core, revision: u64) -> Vec<NodeHash> 
     .await
 }
 
-/// Periodically compares this node's state hash with those of the voters.
+/// Periodically compares this node's state hash with those of the voters. Stops this node for good
+/// if a majority has another hash.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         tokio::time::sleep(PERIOD).await;

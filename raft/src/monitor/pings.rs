@@ -24,7 +24,8 @@ const PROBE_PERIOD: Duration = Duration::from_secs(2);
 /// Fills at least one packet, even a jumbo frame.
 static PADDING: [u8; 9000] = [0; 9000];
 
-/// Watches the link to each member for as long as it is a member.
+/// Runs forever, and keeps one task for each other member that pings and probes the link to it.
+/// Forgets the links to former members.
 pub(crate) async fn run(core: Arc<Core>) {
     let (mut watched, mut tasks) = (BTreeSet::from([core.id()]), JoinSet::new());
     loop {
@@ -49,7 +50,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Pings a member on one persistent connection. Ends when it leaves the cluster.
+/// Periodically pings a member on one persistent connection, and records the round trip or that the
+/// link is blocked. Returns, always with `None`, when the member leaves the cluster.
 async fn watch(core: &Core, id: u64, channel: PingChannel) -> Option<()> {
     let patience = core.options.patience();
     let mut failing_since = None;

@@ -44,8 +44,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Runs forever, and marks this node as in sync whenever it is not and a linearizable read
-/// succeeds.
+/// Runs forever. While this node is not marked as in sync, tries linearizable reads, and marks it
+/// as in sync once one succeeds.
 pub(crate) async fn catch_up(core: Arc<Core>) {
     loop {
         if core.is_in_sync() {

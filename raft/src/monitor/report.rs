@@ -136,7 +136,8 @@ pub(crate) async fn reloaded(core: &Core) -> NodeReport {
     local(core)
 }
 
-/// Has every member read its certificates again. One that does not confirm it has no report.
+/// Makes every member reload its TLS certificates, and returns the cluster status. A member that
+/// does not confirm the reload is listed without a report.
 pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
     // This node first: it may need its new files to reach the others.
     reloaded(core).await;

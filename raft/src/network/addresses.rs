@@ -45,14 +45,14 @@ impl Addresses {
         Self { known: Arc::default(), configured: Arc::new(named.collect()) }
     }
 
-    /// Returns another address to try for a member: this node's settings may be newer than the
-    /// membership.
+    /// Returns the address that this node's settings give for member `name`, unless it equals
+    /// `tried`. It is worth trying because the settings may be newer than the membership.
     pub(crate) fn other(&self, name: &str, tried: &str) -> Option<&str> {
         let configured = self.configured.get(name)?;
         (configured != tried).then_some(configured)
     }
 
-    /// Replaces the addresses of all members.
+    /// Stores the peer addresses of these members. The addresses of other nodes are kept.
     pub(crate) fn update<'m>(&self, members: impl Iterator<Item = (&'m u64, &'m Address)>) {
         let mut known = self.known.lock();
         for (id, address) in members {

@@ -38,15 +38,16 @@ impl Pipeline {
         Self { idle: None, append_bytes: APPEND_BYTES_MIN, rpc_timeout }
     }
 
-    /// Returns how long an append may take. An entry that is larger than a full append cannot be
-    /// split, so it gets the time that the narrowest link needs.
+    /// Returns the timeout for an append of this size: the RPC timeout, plus extra for bytes beyond
+    /// the current size limit. A single large entry cannot be split, so it gets the time that the
+    /// slowest supported link needs.
     fn timeout(&self, bytes: usize) -> Duration {
         let excess = bytes.saturating_sub(self.append_bytes).div_ceil(APPEND_BYTES_MIN);
         self.rpc_timeout.saturating_mul(u32::try_from(excess + 1).unwrap_or(u32::MAX))
     }
 
-    /// Adapts the append size to how long an append took, not counting its wait behind earlier
-    /// ones.
+    /// Doubles the size limit for appends after a fast one, and halves it after a slow one, within
+    /// bounds. Ignores small appends. `took` excludes the wait behind earlier appends.
     fn adapt(&mut self, bytes: usize, took: Duration) {
         // A small append says nothing about the bandwidth of the link.
         if bytes < self.append_bytes / 2 {
@@ -86,7 +87,8 @@ impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
     }
 
     /// Sends pending appends, and returns the follower's next response, or `None` once the stream
-    /// has ended. It ends after an error or a refusal.
+    /// has ended. It ends after an error or a refusal. An error also resets the size limit for
+    /// appends to its minimum.
     pub(super) async fn next(&mut self) -> io::Result<Option<AppendResult>> {
         let next = self.exchange().await;
         if next.is_err() {
@@ -160,8 +162,8 @@ where
     }
 }
 
-/// Splits an append that has more than `bytes_max` of entries, and returns the rest. At least one
-/// entry stays.
+/// Shortens `append` to at most `bytes_max` of entries, but at least one entry. Returns the rest as
+/// a second request, or `None` if nothing was cut off.
 fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
     let mut bytes = 0;
     let fits = append.entries.iter().position(|entry| {

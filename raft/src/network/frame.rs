@@ -33,7 +33,7 @@ use crate::network::protocol::{
 pub(crate) trait Frame: Sized {
     /// Encodes this message, and appends it to a frame's body.
     fn put(&self, body: &mut Vec<u8>);
-    /// Reads a whole body; refuses trailing bytes.
+    /// Decodes a message from a frame's whole body. Fails if bytes are left over.
     fn take(body: Bytes) -> Result<Self, DecodeError>;
 }
 

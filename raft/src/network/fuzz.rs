@@ -76,8 +76,8 @@ fn put<T: Frame>(value: &T) -> Vec<u8> {
     body
 }
 
-/// Returns the frames at the front of a stream of bytes, what is left of it, and the buffer
-/// capacity used.
+/// Splits a byte stream into frames. Returns the bodies of the complete frames, the number of bytes
+/// left over, and the buffer's capacity.
 pub fn split(stream: &[u8]) -> io::Result<(Vec<Bytes>, usize, usize)> {
     let mut buffer = BytesMut::from(stream);
     let mut frames = Vec::new();
@@ -87,7 +87,7 @@ pub fn split(stream: &[u8]) -> io::Result<(Vec<Bytes>, usize, usize)> {
     Ok((frames, buffer.len(), buffer.capacity()))
 }
 
-/// One frame with this body.
+/// Encodes `body` as one length-prefixed frame. Fails if it is too large.
 pub fn frame(body: &[u8]) -> io::Result<Vec<u8>> {
     let mut buffer = Vec::new();
     stream::put_frame(&mut buffer, |frame| frame.extend_from_slice(body))?;

@@ -58,7 +58,7 @@ pub(crate) struct Handshake<T> {
 }
 
 impl<T> Handshake<T> {
-    /// Returns a handshake from this release.
+    /// Wraps `value` in a handshake that names this build's release and protocol versions.
     pub(crate) fn own(value: T) -> Self {
         Self { version: PeerVersion::own(), value: Some(value) }
     }
@@ -83,7 +83,7 @@ impl<T> Handshake<T> {
         Self { value: Some(value), ..Self::foreign("0.3.0", 1) }
     }
 
-    /// Returns the handshake of another release.
+    /// Builds a handshake without a payload, as from a `release` that speaks only `protocol`.
     #[cfg(test)]
     pub(crate) fn foreign(release: &str, protocol: u16) -> Self {
         let release = release.to_owned();

@@ -30,12 +30,14 @@ impl From<Incompatibility> for io::Error {
 }
 
 impl Incompatibility {
-    /// What is wrong with the peer, if that is why a connection failed.
+    /// Extracts the incompatibility that a connection error wraps. Returns `None` for any other
+    /// error.
     pub(crate) fn of(error: &io::Error) -> Option<&Self> {
         error.get_ref()?.downcast_ref()
     }
 
-    /// Returns the startup error of a first start that meets this peer.
+    /// Converts this incompatibility to the error that aborts bootstrapping or joining, with `peer`
+    /// named in its message.
     pub(crate) fn start_error(&self, peer: &str) -> StartError {
         let why = format!("{peer}: {self}");
         match self {

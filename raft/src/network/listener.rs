@@ -29,7 +29,8 @@ const BACKLOG: u32 = 1024;
 /// A pause after `accept` fails: the system may be out of file descriptors.
 const REFUSED_PAUSE: Duration = Duration::from_millis(100);
 
-/// An IPv4 address, or the /64 of an IPv6 one, which one host has to itself.
+/// Returns the address that identifies a caller's host: an IPv4 address as it is, or the /64 prefix
+/// of an IPv6 address, since one host can own a whole /64.
 fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => IpAddr::V6((address.to_bits() & !u128::from(u64::MAX)).into()),

@@ -102,7 +102,7 @@ impl ConnectionPool {
         spawned
     }
 
-    /// Ends the tasks that still run.
+    /// Aborts all tasks that were started with `spawn` and are still running.
     pub(crate) fn stop(&self) {
         for task in self.tasks.lock().drain(..) {
             task.abort();

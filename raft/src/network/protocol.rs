@@ -125,7 +125,8 @@ impl From<type_config::AppendResult> for AppendReply {
 }
 
 impl AppendReply {
-    /// Converts the reply for a peer that speaks this protocol.
+    /// Downgrades the reply for a peer that speaks this protocol version: below version 2, a
+    /// conflict loses its hint.
     pub(crate) fn for_protocol(self, protocol: u16) -> Self {
         match self {
             Self::ConflictWithHint(id, _) if protocol < 2 => Self::Conflict(id),

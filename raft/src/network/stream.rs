@@ -54,7 +54,8 @@ pub async fn call_with_invitation(
     invited::ask(own.connect(socket, member, limit).await?, line).await
 }
 
-/// Authenticates the other end of an accepted connection; `None` if it was a joining host.
+/// Authenticates an accepted socket within `limit`, and returns the peer connection. If the caller
+/// is a host that joins by invitation, serves its request here and returns `None`.
 pub(crate) async fn accept(
     socket: TcpStream,
     keys: &PeerKeys,
@@ -114,7 +115,8 @@ impl FrameReader {
         }
     }
 
-    /// The next frame, decoded.
+    /// Reads and decodes the next frame. Returns `None` if the peer closed the connection between
+    /// frames.
     pub(crate) async fn read<T: Frame>(&mut self) -> io::Result<Option<T>> {
         let Some(body) = self.read_bytes().await? else { return Ok(None) };
         T::take(body)
@@ -149,12 +151,12 @@ pub(crate) fn take_frame(buffer: &mut BytesMut) -> io::Result<Option<Bytes>> {
 }
 
 impl FrameWriter {
-    /// Writes one frame, at once.
+    /// Encodes `value` as one frame and sends it immediately, without a timeout.
     async fn write<T: Frame>(&mut self, value: &T) -> io::Result<()> {
         self.write_body(|body| value.put(body)).await
     }
 
-    /// Writes one frame with this body, at once.
+    /// Sends `body` as one frame immediately, without a timeout.
     pub(crate) async fn write_bytes(&mut self, body: &[u8]) -> io::Result<()> {
         self.write_body(|frame| frame.extend_from_slice(body)).await
     }

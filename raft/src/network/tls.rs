@@ -135,7 +135,8 @@ impl PeerKeys {
         }
     }
 
-    /// Accepts connections from joining hosts, and sends their requests to this channel.
+    /// Enables connections from hosts that join by invitation. Their requests will be sent to
+    /// `requests`.
     #[must_use]
     pub fn with_join_calls(self, requests: mpsc::Sender<JoinCall>) -> Self {
         let provider = Arc::new(aws_lc_rs::default_provider());
@@ -149,13 +150,15 @@ impl PeerKeys {
         Some(MemberKey { version, public: public_key(&self.pairs.get(&version)?.cert)? })
     }
 
-    /// Adds a certificate. The keys are then only for peers that have none.
+    /// Sets or clears the node certificate for peer connections. With one, the keys derived from
+    /// the master key are used only with peers that have no certificate.
     #[must_use]
     pub fn with_certificate(self, certificate: Option<Arc<NodeCertificate>>) -> Self {
         Self { certificate, ..self }
     }
 
-    /// Pins this node's id for good. Fails if it has the certificate of another node.
+    /// Pins this node's certificate to node `id`, so that renewals must be for that node too. Fails
+    /// if it is for another node, and does nothing without a certificate.
     pub(crate) fn pin_id(&self, id: u64) -> Result<(), String> {
         self.certificate.as_ref().map_or(Ok(()), |certificate| certificate.pin(id))
     }

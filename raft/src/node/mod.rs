@@ -254,7 +254,8 @@ impl Node {
         Ok(node)
     }
 
-    /// Does what the control socket of a fault build asks for, for as long as the node lives.
+    /// Registers the handlers through which a fault-injection build's control socket forces an
+    /// election or a snapshot. They fail once the node is gone.
     fn register_fault_triggers(&self) {
         let (runtime, core) = (Handle::current(), Arc::downgrade(&self.core));
         let node = move || {
@@ -304,19 +305,20 @@ impl Node {
         self.core.read_queue.fresh_since().is_some_and(|asked_at| asked_at > instant)
     }
 
-    /// Waits until this node has applied `revision`, or fails with `RevisionNotReached`: at once if
-    /// it is far ahead of the log.
+    /// Waits until this node has applied `revision`. Fails with `RevisionNotReached` after `limit`,
+    /// or at once if the revision is far ahead of the log.
     pub async fn wait_applied(&self, revision: Revision, limit: Duration) -> Result<(), Failure> {
         self.core.wait_requested_index(revision.get(), limit).await
     }
 
-    /// Pauses a loop that polls the rows for work. Waits for `period`; without work, it waits until
-    /// the rows change, for a second at most.
+    /// Pauses a polling loop for at least `period`. If `has_work` returns `false`, also waits until
+    /// another entry is applied, for a second at most.
     pub async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         self.core.pause(period, has_work).await;
     }
 
-    /// Reads rows as applied here; short closures only. A storage error stops the node.
+    /// Runs `f`, which must be quick, on a view of this node's applied state. A storage error stops
+    /// the node.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
         self.core.read(f)
     }
@@ -332,8 +334,9 @@ impl Node {
         Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now }
     }
 
-    /// Returns log time as a leader would stamp now: never behind the last stamp. For countdowns. A
-    /// node whose clock is off returns the voters' median, because it is their time that decides.
+    /// Returns the timestamp that a new log entry would get now, for countdowns. It is never before
+    /// the last applied entry's. A node whose clock is off uses the voters' median, because it is
+    /// their time that decides.
     pub fn log_time(&self) -> Millis {
         let core = &self.core;
         let now = if core.clock.is_fit() {
@@ -345,7 +348,8 @@ impl Node {
         now.max(core.state.applied().now)
     }
 
-    /// The cluster as this node sees it; unless `local`, every member is asked how far it is.
+    /// Returns the cluster's status. With `local`, uses only what this node knows. Otherwise asks
+    /// every member for its report, and fails if no leader is known.
     pub async fn cluster(&self, local: bool) -> Result<ClusterStatus, Failure> {
         report::status(&self.core, local).await
     }
@@ -453,8 +457,8 @@ impl Node {
         self.core.can_sell()
     }
 
-    /// Returns whether other members may be serving. They are not if they refuse connections, or
-    /// have no leader either.
+    /// Returns whether other members may be serving clients: one reports that it is ready, or the
+    /// silent ones could form a majority. A member that refuses connections counts as stopped.
     pub fn others_may_serve(&self) -> BoxFuture<'_, bool> {
         Box::pin(standing::others_may_serve(&self.core))
     }
@@ -504,7 +508,8 @@ impl Node {
         admin::send_to_leader(&self.core, AdminRequest::Move { id, api, peer }).await.map(drop)
     }
 
-    /// Has the leader change a member, unless [`ClusterStatus::plan`] refuses it there.
+    /// Has the leader make a membership change, such as a promotion or removal. Fails if
+    /// [`ClusterStatus::plan`] refuses it there.
     pub async fn change(&self, change: MembershipChange) -> Result<(), Failure> {
         admin::send_to_leader(&self.core, AdminRequest::Change(change)).await.map(drop)
     }
@@ -520,7 +525,7 @@ impl Node {
         self.core.health.is_drained()
     }
 
-    /// Changes what this node reports on behalf of the embedding program.
+    /// Applies `change` to the application's part of this node's status report.
     pub fn update_status(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
     }
@@ -568,17 +573,19 @@ impl Node {
         self.core.cipher.set(cipher);
     }
 
-    /// Makes a file of the order archive; `None` unless this node and a majority have stored it.
+    /// Packs `contents` as order archive file `number`, stores it, and sends it to all members.
+    /// Returns its id once this node and a majority have it, or `None` if that fails.
     pub async fn store_archive_file(&self, number: u64, contents: Contents) -> Option<FileId> {
         order_archive::distribute(&self.core, number, contents).await
     }
 
-    /// Whether this node has every file of the order archive that it has looked for.
+    /// Returns whether no order archive file is known to be missing or damaged on this node.
     pub fn has_order_archive(&self) -> bool {
         self.core.order_archive.is_complete()
     }
 
-    /// Reads a file of the order archive; `None` if this node has to fetch it first.
+    /// Reads and decodes an order archive file. If it is missing or damaged here, marks it to be
+    /// fetched from a peer and returns `None`.
     pub async fn read_archive_file(&self, id: FileId) -> Option<Contents> {
         self.core.order_archive.read(id, OrderFiles::contents).await
     }
@@ -626,8 +633,8 @@ impl Node {
         drop(core.dir.lock().take());
     }
 
-    /// Resolves when the node cannot go on (fatal Raft or storage error), with the exit code.
-    /// A node that was removed from its cluster says so in `node.json` first, and stays out.
+    /// Waits for a fatal error, and returns its exit code and message. If the node was removed from
+    /// its cluster, first records that in `node.json`, which prevents a restart.
     pub async fn failed(&self) -> (i32, String) {
         let (code, reason) = self.core.fatal.wait().await;
         if code == exit::REMOVED {

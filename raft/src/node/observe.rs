@@ -89,7 +89,8 @@ impl Node {
         }
     }
 
-    /// The log from `first` on, as far as it is readable.
+    /// Returns the index, the term and leader, and the hash of each log entry from `first` on.
+    /// Purged entries are left out; an unreadable one is an error.
     pub fn entries_from(&self, first: u64) -> Result<Vec<Written>, String> {
         let entries = self.core.log.read(first..u64::MAX, usize::MAX).map_err(|e| e.to_string())?;
         entries
@@ -102,7 +103,8 @@ impl Node {
             .collect()
     }
 
-    /// The state's hash right after `revision`, while remembered.
+    /// Returns the state hash right after `revision`, or `None` if that is not applied yet or too
+    /// old to be remembered.
     pub fn hash_at(&self, revision: u64) -> Option<u128> {
         self.core.state.hash_at(firstcome_domain::Revision::new(revision)).map(|hash| hash.0)
     }

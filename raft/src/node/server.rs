@@ -53,7 +53,7 @@ const WRITE_MAX: Duration = Duration::from_secs(5);
 /// How long a removed node has to learn of it, before its connections are closed.
 const REMOVED_GRACE: Duration = Duration::from_secs(2);
 
-/// Takes peer connections until the task is aborted.
+/// Accepts peer connections and serves each in its own task. Aborting this task closes them all.
 pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
     // Owned here, so that ending this task ends every connection.
     let mut connections = tokio::task::JoinSet::new();
@@ -306,8 +306,9 @@ async fn serve_requests(
     ended
 }
 
-/// Answers in the background: one task for all commands of a frame, in their order, and one task
-/// for each other request.
+/// Spawns tasks that handle a frame's requests from member `from`, and send each result to
+/// `responses` under its request id. Forwarded commands share one task, which keeps their order;
+/// every other request gets its own.
 fn dispatch_requests(
     core: &Arc<Core>,
     from: u64,
@@ -465,8 +466,9 @@ async fn serve_snapshot(
     replying.await?
 }
 
-/// Sends the response when it is there. Until then, periodic empty frames say that this node is
-/// still processing the snapshot, so that the leader does not send it again.
+/// Waits for `reply`, the vote that acknowledges a snapshot, and sends it to the leader. Until
+/// then, sends an empty frame after every `pause`, so that the leader does not resend the snapshot.
+/// Counts the pauses in `silence`, and fails when that reaches `BUSY_MAX`.
 async fn reply_to_snapshot(
     mut writer: FrameWriter,
     pause: Duration,

@@ -31,7 +31,8 @@ use crate::network::tls::PeerKeys;
 /// Longest wait for anything in tests of this crate; a healthy run needs a fraction of it.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Returns an address that only this test uses: 127.pid.pid.n, which no outgoing connection takes.
+/// Returns a new loopback address and port on each call, made from the process id and a counter, so
+/// that neither other tests nor outgoing connections take it.
 pub(crate) fn own_address() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let (pid, n) = (std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
@@ -43,7 +44,7 @@ pub(crate) fn keys() -> PeerKeys {
     PeerKeys::new(&[(1, [7; 32])].into())
 }
 
-/// The identity of a node that was made a member of some cluster.
+/// Returns a fixed identity for tests: the active node 1, named `n1`.
 pub(crate) fn identity() -> Identity {
     Identity {
         format: firstcome_storage::dir::FORMAT,
@@ -70,7 +71,7 @@ pub(crate) fn options(folder: &TempDir, address: &str) -> Options {
     options
 }
 
-/// Takes connections until its task is aborted.
+/// Serves connections as a stub peer called `name`, until the task is aborted.
 pub(crate) async fn run(name: &'static str, listener: Listener) {
     run_and_notify(name, listener, Arc::default()).await;
 }
@@ -107,7 +108,8 @@ pub(crate) async fn welcome(writer: &mut FrameWriter) -> io::Result<()> {
     writer.write_within(&Handshake::of_first_protocol(Welcome::Yes), DEADLINE).await
 }
 
-/// Accepts every request on one connection, whose [`Hello`] was read.
+/// Serves one connection as a stub peer, with canned responses. Its [`Hello`] has already been
+/// read.
 pub(crate) async fn serve_connection(
     name: &str,
     hello: &Hello,
@@ -152,7 +154,7 @@ async fn serve_and_notify(
     Ok(())
 }
 
-/// Says that an append is stored.
+/// Sends the reply that reports all entries of `append` as stored, without storing them.
 pub(crate) async fn acknowledge(
     writer: &mut FrameWriter,
     append: &AppendRequest,

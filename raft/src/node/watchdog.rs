@@ -15,8 +15,9 @@ use crate::node::server::is_removed;
 /// How often Raft's own state is checked when nothing else changes.
 const WATCH_PERIOD: Duration = Duration::from_secs(1);
 
-/// Counts voters, closes links to former members, and ends the node when Raft has stopped, the
-/// node was removed, or its release cannot talk to a majority.
+/// Follows Raft's metrics: records leader changes, the voter count and members' addresses, and
+/// closes connections to former members. Stops the node when Raft has stopped, the node was
+/// removed, or its release cannot talk to a majority.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut server = core.leadership.changes();
     let mut seen_membership = None;

@@ -34,7 +34,8 @@ pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
     if waits { wanted.min(core.log_archive.archived()) } else { wanted }
 }
 
-/// Keeps copying applied log entries to the log archive, for as long as the node runs.
+/// Periodically copies applied log entries to the log archive, and deletes archive files that are
+/// older than the retention period. Records the last error for status reports.
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options.archive;
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
@@ -74,7 +75,8 @@ fn writer(core: &Core) -> ArchiveWriter {
     ArchiveWriter::new(Path::new(&options.archive.dir), &core.identity, options.disk_low_bytes)
 }
 
-/// Archives everything that is applied.
+/// Copies the applied log entries that the log archive lacks into it. Copies nothing while the
+/// encryption keys are missing, or the log lacks the last applied entry.
 fn catch_up(core: &Core) -> Result<(), Error> {
     let _turn = core.log_archive.writing.lock();
     let writer = writer(core);

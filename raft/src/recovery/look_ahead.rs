@@ -91,9 +91,9 @@ fn find(
     found
 }
 
-/// Takes out the actions that replay reaches, and returns those that took effect. The log also
-/// holds refused commands, and only the rules tell which, so they are replayed on a copy of the
-/// rows.
+/// Replays the archive on `copy`, and removes from `actions` (keyed by revision) each one that the
+/// replay reaches. Returns those that took effect. The log also holds refused commands, and only a
+/// replay tells which they are.
 fn take_done(
     copy: &OfflineNode,
     archive: &Archive,

@@ -35,12 +35,11 @@ const REVISIONS_PER_MS: u64 = 1_000;
 /// If the clock is behind the data, they rise by at least this much.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 
-/// Returns the revision at which a new incarnation starts, if the data would have continued at
-/// `next`.
+/// Returns the first revision after a restore or recovery. It is above `next`, where the data would
+/// have continued, and is derived from the clock `wall_ms`.
 ///
-/// It always depends on the clock. Otherwise two restores of one backup would give the same
-/// revisions and order numbers to different orders, and a reader of events could not tell the two
-/// histories apart.
+/// Without the clock, two restores of one backup would give the same revisions and order numbers to
+/// different orders, and a reader of events could not tell the two histories apart.
 fn first_revision(next: u64, wall_ms: u64) -> u64 {
     let by_clock = wall_ms * REVISIONS_PER_MS;
     if by_clock > next.max(REVISION_JUMP_MIN) {
@@ -65,7 +64,8 @@ impl OfflineNode {
         Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
     }
 
-    /// A node with the same rows, in a new directory.
+    /// Creates a data directory at `path` with this node's identity and a copy of its state, but
+    /// not its log, and returns it opened.
     pub(crate) fn copy_to(&self, path: &Path) -> Result<Self, Error> {
         let copy = Self::open(DataDir::create(path, self.dir.identity())?)?;
         let (mut rows, mut writer) = (self.state.snapshot()?, copy.state.receive()?);
@@ -80,13 +80,15 @@ impl OfflineNode {
         self.dir.path()
     }
 
-    /// The revision that the state needs next.
+    /// Returns the index of the next log entry to apply: the last applied one plus 1, or 0 for an
+    /// empty state.
     pub(crate) fn next_revision(&self) -> u64 {
         self.state.applied().revision.map_or(0, |revision| revision.get() + 1)
     }
 
-    /// Applies the next entries, and returns what became of their commands. Of a change of members, only
-    /// the ids that it used up matter.
+    /// Applies consecutive log entries to the state, and returns the outcomes of their commands.
+    /// Recreates the order archive files that they commit. A membership entry only raises the
+    /// highest used node id. Fails on a gap.
     pub(crate) fn replay(&self, entries: &[Entry]) -> Result<Vec<Decided>, Error> {
         let mut decided = Vec::new();
         let mut meta = meta_of(&self.state.applied())?;
@@ -133,8 +135,9 @@ impl OfflineNode {
         packed.map_or(Ok(()), |packed| self.files.write(commit.file, &packed))
     }
 
-    /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to
-    /// be decided before anybody is served, some at a time, and none at the end.
+    /// Turns this node into a one-member cluster at the addresses of `own`, with a new incarnation
+    /// number, and purges its log. Calls `follow_up` repeatedly and applies its commands, until it
+    /// returns none, so that they take effect before any client is served.
     pub(crate) fn start_new_incarnation(
         mut self,
         own: &Peer,

@@ -137,7 +137,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Checks the files that are new to this node, and fetches all that it lacks.
+/// Verifies the order archive files that this node has not checked yet, and fetches missing or
+/// damaged ones from other members.
 pub(crate) async fn catch_up(core: &Core) {
     let archive = &core.order_archive;
     loop {

@@ -107,7 +107,7 @@ impl Restore {
         Ok(membership.nodes().map(peer).collect())
     }
 
-    /// Reads the rows.
+    /// Runs `f` on a view of the restored state.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
         self.0.state.read(f)
     }
@@ -121,8 +121,9 @@ impl Restore {
         look_ahead::later_actions(&self.0, archive, is_wanted)
     }
 
-    /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to be
-    /// decided before anybody is served, some at a time, and none at the end.
+    /// Completes the restore: makes the node a one-member cluster at the addresses of `own`, with a
+    /// new incarnation number. Calls `follow_up` repeatedly and applies its commands, until it
+    /// returns none, so that they take effect before any client is served.
     pub fn finish(
         self,
         own: &Peer,

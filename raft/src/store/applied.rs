@@ -69,7 +69,7 @@ impl AppliedIndex {
         drop(woken.await);
     }
 
-    /// Ends when something is applied after this call.
+    /// Returns a future that resolves the next time entries are applied after this call.
     pub(crate) fn advanced(&self) -> impl Future<Output = ()> {
         self.advanced.notified()
     }

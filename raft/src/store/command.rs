@@ -11,7 +11,8 @@ use firstcome_storage::codec::{self, DecodeError};
 
 use crate::store::counters::Counters;
 
-/// Why a command must not be proposed to a cluster at `level`, if it must not.
+/// Returns the refusal for a command that is not available at feature level `level`, or `None` if
+/// it may be proposed.
 pub(crate) fn unavailable(command: &Command, level: Level) -> Option<Refusal> {
     firstcome_domain::unavailable(&command.action, level)
 }
@@ -41,7 +42,7 @@ pub(crate) const fn is_keyed(command: &Command) -> bool {
     command.receipt.is_some()
 }
 
-/// What a stored command asks for, by name.
+/// Decodes a stored command, and returns the name of its action.
 pub(crate) fn name(bytes: &[u8]) -> Result<&'static str, DecodeError> {
     codec::decode_command(bytes).map(|command| command.action.name())
 }

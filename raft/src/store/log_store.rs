@@ -60,7 +60,8 @@ impl LogStore {
         })
     }
 
-    /// The first index of a range that the log has, and the one after the last.
+    /// Clamps `range` to the entries that the log holds, and returns its inclusive start and
+    /// exclusive end.
     fn indexes(&self, range: &impl RangeBounds<u64>) -> (u64, u64) {
         let first = self.log.purged().map_or(0, |mark| mark.index + 1);
         let start = match range.start_bound() {

@@ -41,7 +41,9 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_millis(100);
 /// The maximum age of the applied rows that an early answer may be read from.
 const EARLY_AGE_MAX: Duration = Duration::from_millis(200);
 
-/// Proposes a command that a client sent to this node.
+/// Has the leader commit and apply a client's command, and returns the outcome. Answers from the
+/// local state instead where no log entry is needed. Refuses while the node is stopping or
+/// overloaded, or if the command adds rows while most disks are almost full.
 pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply, Failure> {
     if core.admission.is_draining() {
         return Err(not_executed(FailureReason::Draining));
@@ -105,8 +107,9 @@ pub(crate) async fn only_early(
     early(core, command, is_wanted).await
 }
 
-/// Retries until there is a decision, the deadline has passed, or a retry could run the command
-/// twice.
+/// Submits a command to the leader, and returns its result. Retries until the deadline, unless a
+/// retry could run the command twice. While state hashes are disputed, refuses all but repair
+/// commands.
 pub(crate) async fn propose_with_retries(
     core: &Arc<Core>,
     command: &Command,
@@ -180,7 +183,8 @@ async fn attempt(
     sending.await
 }
 
-/// Appends a command if this node is the leader, and otherwise forwards it.
+/// Appends a command to the log if this node is `leader`, and otherwise forwards it there. Waits at
+/// most `left` for the result.
 async fn send(
     core: &Arc<Core>,
     leader: u64,
@@ -208,7 +212,8 @@ async fn send(
     }
 }
 
-/// Takes a command that another node forwarded; answers through `answer`, once.
+/// Queues a command that another node forwarded for this leader's log, and calls `answer` once with
+/// the result. Refuses it if this node is stopping or overloaded, or does not know its format.
 pub(crate) async fn accept_forwarded(
     core: &Arc<Core>,
     command: Bytes,
@@ -297,9 +302,9 @@ fn rejected(error: &WriteError) -> PeerError {
     PeerError::Rejected(error.to_string())
 }
 
-/// Refuses a command that the cluster's feature level does not have: in the log, it would stop nodes
-/// of earlier releases. The level is read again after a linearizable read, so that nobody is refused
-/// here who was told before that the level was raised.
+/// Returns a refusal if the cluster's feature level lacks this command, and otherwise `None`. In
+/// the log, such a command would stop nodes of earlier releases. Confirms the level with a
+/// linearizable read before refusing, in case it was just raised.
 async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply>, Failure> {
     let refusal = || command::unavailable(command, core.state.level());
     if refusal().is_none() {
@@ -309,8 +314,9 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
     Ok(refusal().map(|refusal| early_reply(Outcome::Refused(refusal), &core.state.applied())))
 }
 
-/// Answers a command without a log entry, if the application can. The rows must be at most
-/// [`EARLY_AGE_MAX`] old; some answers need a linearizable read.
+/// Answers a command from the local state, without a log entry. Returns `None` if the application
+/// cannot, or `is_wanted` rejects the outcome. Does a linearizable read first if the answer needs
+/// one, or the state may be older than [`EARLY_AGE_MAX`].
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
     let answer = || {
         core.read(|rows| {

@@ -15,7 +15,8 @@ const DUE_PERIOD: Duration = Duration::from_millis(20);
 /// How often the leader asks whether there is something to clean up.
 const HOUSEKEEPING_PERIOD: Duration = Duration::from_mins(1);
 
-/// Proposes what the application says is due. Two leaders may do so at once.
+/// Keeps proposing the application's due timer and cleanup commands while this node leads. Two
+/// leaders may do so at once. On every node, it also keeps the test clock's offset up to date.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut housekept = Instant::now();
     let mut ahead_ms = 0;

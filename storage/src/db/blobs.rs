@@ -63,7 +63,8 @@ pub(crate) struct BlobFile {
 }
 
 impl BlobFile {
-    /// Opens the file that belongs to a state.
+    /// Opens the data directory's blob file for reading and writing. `meta` is the metadata of the
+    /// state that refers to the blobs.
     pub(crate) fn open(locked: &Arc<LockedDir>, meta: &StateMeta) -> Result<Arc<Self>, Error> {
         Self::open_with(locked, meta, |path| {
             let handle = locked.disk.open(path).map_err(|error| Error::io(path, error))?;
@@ -109,14 +110,16 @@ impl BlobFile {
         }))
     }
 
-    /// The blobs as they are now. They stay readable whatever is swept later.
+    /// Returns a reader over a snapshot of the current blobs. It still sees blobs that are deleted
+    /// later.
     pub(crate) fn reader(self: &Arc<Self>) -> Result<BlobReader, Error> {
         let blobs = self.db.lock().as_ref().map(|db| table_of(db, BLOBS)).transpose();
         let blobs = blobs.map_err(|error| redb_error(&self.path, error))?.flatten();
         Ok(BlobReader { blobs, file: Arc::clone(self) })
     }
 
-    /// Stores the changed rows of a table durably, and returns them with names in place of bytes.
+    /// Durably stores a table's changed rows as blobs, and returns each key with its blob's name. A
+    /// deleted row (`None`) stays `None`, and requests a sweep of unused blobs.
     pub(crate) fn store_rows<'a>(
         &self,
         table: TableId,
@@ -168,7 +171,8 @@ impl BlobFile {
         Ok(db)
     }
 
-    /// Changes both tables in one durable transaction.
+    /// Runs `change` on the table of blobs and the table of their names, in that order, and commits
+    /// both durably.
     fn change(
         &self,
         db: &Database,
@@ -184,8 +188,9 @@ impl BlobFile {
         })
     }
 
-    /// Drops the blobs that a state file does not name, if there may be any. The caller ensures
-    /// that this is the node's durable state, and that it does not change meanwhile.
+    /// Deletes the blobs that `state` no longer refers to. Does nothing unless a sweep was
+    /// requested, or while a snapshot is being received. The caller ensures that `state` is the
+    /// node's durable state, and does not change meanwhile.
     pub(crate) fn sweep(&self, state: &Database, state_path: &Path) -> Result<(), Error> {
         if !self.wants_sweep.load(Ordering::SeqCst) {
             return Ok(());

@@ -57,7 +57,7 @@ pub(crate) fn create(
     Ok(db)
 }
 
-/// Opens an existing redb file; one of zero length is damaged, never new.
+/// Opens an existing redb file. An empty file is reported as corrupt, instead of being initialized.
 pub(crate) fn open(
     backend: impl StorageBackend,
     path: &Path,

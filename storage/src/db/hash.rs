@@ -3,7 +3,7 @@
 use firstcome_domain::kernel::row::TableId;
 use xxhash_rust::xxh3::xxh3_128;
 
-/// The hash of one primary row.
+/// Hashes a row's table id, key and value. `scratch` is a reusable buffer, which is overwritten.
 pub(crate) fn row_hash(scratch: &mut Vec<u8>, table: TableId, key: &[u8], value: &[u8]) -> u128 {
     scratch.clear();
     scratch.extend_from_slice(&table.0.to_be_bytes());

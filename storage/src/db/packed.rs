@@ -17,7 +17,9 @@ use crate::db::table::Table;
 /// Keys in one row of the file at most: a page holds about that many.
 const ROW_KEYS_MAX: usize = 128;
 
-/// Packs keys that ascend into rows of the file.
+/// Groups ascending index keys that share their first `term_bytes` bytes into stored rows of at
+/// most `ROW_KEYS_MAX` keys. Yields each group's first key, and the concatenated suffixes of its
+/// other keys.
 pub(crate) fn pack(
     term_bytes: usize,
     keys: impl Iterator<Item = Key>,
@@ -35,7 +37,8 @@ pub(crate) fn pack(
     })
 }
 
-/// The keys of one row of the file; `None` if it is not such a row.
+/// Expands a row made by `pack` into its index keys: `first`, and each suffix in `rest` joined to
+/// the first `term_bytes` bytes of `first`. Returns `None` if the lengths do not fit the table.
 pub(crate) fn unpack(
     table: Table,
     term_bytes: usize,

@@ -51,7 +51,8 @@ fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
     array(bytes, at).map(u32::from_le_bytes)
 }
 
-/// The format version of a file, if an intact commit slot says that it is not the one described here.
+/// Returns the format version in a redb file header if it differs from the supported
+/// `FORMAT_VERSION`, and otherwise `None`. Only commit slots with a valid checksum count.
 pub(super) fn other_version(bytes: &[u8; HEADER_BYTES]) -> Option<u8> {
     let slots =
         bytes[64..].chunks(128).filter(|it| xxh3_128(&it[..112]).to_le_bytes() == it[112..]);
@@ -146,8 +147,9 @@ impl Page {
     }
 }
 
-/// Where the first `count` keys or values end, which begin at `start`. Without a fixed `width`, their
-/// ends are listed at `ends`.
+/// Returns the offset in a page at which the first `count` keys or values end, given that they
+/// begin at `start`. Without a fixed `width`, reads it from the list of end offsets at `ends`.
+/// Returns `None` on overflow, or if that list is out of bounds.
 fn end_of(
     bytes: &[u8],
     width: Option<u32>,

@@ -10,7 +10,7 @@ thread_local! {
     static CAUGHT: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether a panic on this thread, now, becomes an error of this crate.
+/// Returns whether this thread is running inside `caught`, which turns a panic into an error.
 pub fn is_caught() -> bool {
     CAUGHT.get()
 }

@@ -38,7 +38,7 @@ pub struct Applied {
 }
 
 impl Applied {
-    /// The last applied log entry; 0 before the first.
+    /// Returns the index of the last applied log entry, or 0 if there is none.
     pub fn index(&self) -> u64 {
         self.revision.map_or(0, Revision::get)
     }
@@ -62,7 +62,8 @@ pub(crate) struct StateMeta {
 }
 
 impl Default for StateMeta {
-    /// Returns the metadata of an empty state at level 1, in which every index counts as built.
+    /// Returns the metadata of an empty state at feature level 1, in which every index counts as
+    /// built.
     fn default() -> Self {
         Self {
             release: RELEASE.to_owned(),
@@ -157,8 +158,8 @@ pub(crate) fn put_meta(
     Ok(())
 }
 
-/// Begins a transaction that survives a crash once committed, and that a reopening need not
-/// repair: quick repair, because a state file is large.
+/// Begins a write transaction whose commit is synced to disk. Enables redb's quick repair, so that
+/// reopening after a crash need not scan the large state file.
 pub(crate) fn begin_durable(db: &Database, path: &Path) -> Result<redb::WriteTransaction, Error> {
     let mut txn = db.begin_write().map_err(|error| redb_error(path, error))?;
     txn.set_durability(Durability::Immediate)
@@ -172,7 +173,8 @@ pub(crate) fn is_metadata_table(name: &str) -> bool {
     [file::IDENTITY, APPLIED].iter().any(|table| table.name() == name)
 }
 
-/// Writes rows of one table, in key order and each once; `None` removes.
+/// Writes rows to one table in `txn`; a `None` value deletes its row. `rows` must be in ascending
+/// key order, without duplicates.
 pub(crate) fn write_table<'a>(
     txn: &redb::WriteTransaction,
     path: &Path,
@@ -227,7 +229,8 @@ fn write_sorted(
     Ok(())
 }
 
-/// Takes keys, in ascending order, out of the packed rows that hold them.
+/// Deletes the keys in `removed`, which must ascend, from an index that packs several keys into
+/// each stored row. Rewrites the affected rows.
 fn remove_packed(
     stored: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
     path: &Path,

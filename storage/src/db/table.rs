@@ -83,7 +83,7 @@ static POSITIONS: [Option<u8>; 2000] = {
     positions
 };
 
-/// Every table, rows first, in the order of their numbers.
+/// Returns all tables in the order of their ids: the primary tables, and then the indexes.
 pub(crate) fn all() -> impl Iterator<Item = Table> {
     ALL.iter().copied()
 }

@@ -164,8 +164,8 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Whether there is nothing of ours at `path` (missing or empty directory, or one whose
-    /// making was cut short).
+    /// Returns whether a new node can be created at `path`: the directory is missing or empty, or
+    /// its creation was interrupted.
     pub fn is_vacant(path: &Path) -> Result<bool, Error> {
         Self::is_vacant_on(&*disk::system(), path)
     }
@@ -223,8 +223,9 @@ impl DataDir {
         Ok(Self { locked, identity: identity.clone(), log, check })
     }
 
-    /// Opens and locks an existing one; checks that `node.json`, log and state agree, and that
-    /// neither is damaged. Reads all of both, and leaves the live indexes to be rebuilt from the rows.
+    /// Opens and locks an existing data directory. Reads the whole log and state, to check that
+    /// they are intact and agree with `node.json`. Deletes leftover temporary files, and the saved
+    /// in-memory indexes so that they are rebuilt.
     pub fn open(path: &Path) -> Result<Self, Error> {
         Self::open_on(disk::system(), path)
     }
@@ -236,7 +237,8 @@ impl DataDir {
 
     /// Opens and locks a data directory, with the full checks of [`DataDir::open`] if `verify` is
     /// set. Otherwise the state uses its saved indexes, and checks its pages in the background.
-    /// `check` shows the progress.
+    /// `check` shows the progress. Deletes leftover temporary files, and the reserve file if the
+    /// disk is full.
     pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,
@@ -272,8 +274,8 @@ impl DataDir {
         &self.identity
     }
 
-    /// Replaces `node.json` (temp file, fsync, rename, directory fsync). Cluster, node id and
-    /// format stay what they are: both files name them too.
+    /// Atomically and durably replaces `node.json`. Fails if the cluster, node id or format would
+    /// change, because the data files record them too.
     pub fn set_identity(&mut self, identity: Identity) -> Result<(), Error> {
         let same = identity.format == self.identity.format
             && identity.cluster_uuid == self.identity.cluster_uuid
@@ -371,8 +373,9 @@ pub(crate) fn open_log(
     Ok(log)
 }
 
-/// Whether a file belongs to the node that `node.json` names. A log names its node; a state does
-/// not, because a snapshot may have come from another one.
+/// Fails unless the identity `found` in a file has the format, cluster and node id that `node.json`
+/// names (`wanted`). A state file has no node id to check, because a snapshot may have come from
+/// another node.
 pub(crate) fn check_identity(
     path: &Path,
     found: &FileIdentity,

@@ -25,7 +25,8 @@ impl QuorumFile {
         Self { locked: Arc::clone(dir.locked()) }
     }
 
-    /// The instant that was written last, if it can be read.
+    /// Returns the saved time of the last contact with a quorum, or `None` if the file is missing
+    /// or damaged.
     pub fn read(&self) -> Option<Millis> {
         let bytes = self.locked.disk.read(&self.locked.file(FILE)).ok()?;
         let (at, rest) = bytes.split_first_chunk()?;
@@ -33,8 +34,8 @@ impl QuorumFile {
         (check == !at).then_some(Millis::new(at))
     }
 
-    /// Writes an instant. A failure is logged only: at worst, a buyer loses a few seconds of the
-    /// payment deadline.
+    /// Durably saves `at` as the time of the last contact with a quorum. A failure is only logged:
+    /// at worst, a buyer loses a few seconds of the payment deadline.
     pub fn write(&self, at: Millis) {
         let path = self.locked.file(FILE);
         let write = || -> io::Result<()> {

@@ -58,7 +58,8 @@ pub trait DiskFile: Send + Sync + Debug {
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Makes content and length durable.
     fn sync(&self) -> io::Result<()>;
-    /// Extends an empty file with zeros that take their room on the disk.
+    /// Extends an empty file to `len` zero bytes, and reserves their disk space, so that the file
+    /// is not sparse.
     fn allocate(&self, len: u64) -> io::Result<()> {
         write_zeros(self, len)
     }
@@ -92,7 +93,8 @@ pub trait Disk: Send + Sync + Debug {
     fn sync_dir(&self, path: &Path) -> io::Result<()>;
     /// Takes the lock file; `None` if somebody else has it.
     fn try_lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>>;
-    /// How many more bytes fit in a directory; `None` if it is never full.
+    /// Returns the free space of a directory's file system in bytes, or `None` if this disk has no
+    /// limit.
     fn free_bytes(&self, _dir: &Path) -> io::Result<Option<u64>> {
         Ok(None)
     }

@@ -54,8 +54,8 @@ impl DiskFile for RealFile {
         self.0.sync_data()
     }
 
-    /// Allocates without writing, if the file system can: syncs of the log would wait behind the
-    /// zeros.
+    /// Reserves `len` bytes with `fallocate`. Writes zeros only if the file system lacks that,
+    /// because syncs of the log would wait behind those writes.
     fn allocate(&self, len: u64) -> io::Result<()> {
         match rustix::fs::fallocate(&self.0, FallocateFlags::empty(), 0, len) {
             Err(Errno::OPNOTSUPP) => write_zeros(self, len),

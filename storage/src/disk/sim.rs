@@ -160,7 +160,8 @@ impl Inner {
         Ok(())
     }
 
-    /// Moves durable calls from the journal into the origin.
+    /// Applies the journaled operations that match `is_durable` to the image that survives a crash,
+    /// and removes them from the journal.
     fn settle(&mut self, is_durable: impl Fn(&Call) -> bool) {
         settle(&mut self.origin, &mut self.journal, is_durable);
     }
@@ -182,8 +183,9 @@ impl SimDisk {
         Self::default()
     }
 
-    /// Returns the same content on a disk for a long run: its journal holds only what is not
-    /// durable, so use [`SimDisk::crash_now`] on it, not [`SimDisk::crash_points`].
+    /// Returns a copy of this disk for long simulations, which drops operations from its journal
+    /// once they are synced. Use [`SimDisk::crash_now`] on it, because [`SimDisk::crash_points`]
+    /// needs the whole journal.
     #[must_use]
     pub fn running(&self) -> Self {
         let copy = self.copy();
@@ -191,8 +193,8 @@ impl SimDisk {
         copy
     }
 
-    /// The disk as it may be found after losing power now. This one is off from now on: handles
-    /// that are still open no longer change anything.
+    /// Simulates a power loss, and returns the disk as found afterwards. `policy` decides which
+    /// unsynced operations survive. All later writes to `self` fail.
     #[must_use]
     pub fn crash_now(&self, policy: Policy) -> Self {
         let mut inner = self.inner.lock();
@@ -208,8 +210,8 @@ impl SimDisk {
         point.crash(policy)
     }
 
-    /// The disk as the next process finds it when this one was killed: nothing is lost, and nothing
-    /// more is durable. This one is off from now on.
+    /// Simulates killing the process, and returns the disk as the next process finds it: unsynced
+    /// writes are still visible, and still not durable. All later writes to `self` fail.
     #[must_use]
     pub fn after_kill(&self) -> Self {
         let mut inner = self.inner.lock();
@@ -243,12 +245,14 @@ impl SimDisk {
         self.inner.lock().calls
     }
 
-    /// How many calls the journal holds; a place to crash at.
+    /// Returns the number of disk operations in the journal, which identifies the present moment as
+    /// a crash point.
     pub fn journal_len(&self) -> usize {
         self.inner.lock().journal.len()
     }
 
-    /// Makes one later changing call fail with an OS error (5 is EIO, 28 is ENOSPC).
+    /// Makes the modifying operation with the number `call`, as counted by `calls`, fail with an OS
+    /// error (5 is EIO, 28 is ENOSPC). Replaces any fault set before.
     pub fn fail_call(&self, call: u64, os_error: i32) {
         self.inner.lock().fault = Some(Fault { call, error: os_error });
     }
@@ -312,12 +316,13 @@ pub struct CrashPoint {
 }
 
 impl CrashPoint {
-    /// How many calls happened before the crash.
+    /// Returns how many recorded disk operations precede this crash point.
     pub fn at(&self) -> usize {
         self.at
     }
 
-    /// Lets one more call happen; `false` at the end.
+    /// Moves the crash point past the next recorded disk operation. Returns `false` if none is
+    /// left.
     pub fn step(&mut self) -> bool {
         let Some(call) = self.journal.get(self.at).cloned() else { return false };
         self.at += 1;
@@ -333,7 +338,8 @@ impl CrashPoint {
         settle(&mut self.durable, &mut self.unsynced, is_durable);
     }
 
-    /// The disk as it may be found after losing power here.
+    /// Returns the disk as found after a power loss at this point. `policy` decides which unsynced
+    /// operations survive.
     #[must_use]
     pub fn crash(&self, policy: Policy) -> SimDisk {
         let mut image = self.durable.clone();
@@ -392,7 +398,8 @@ fn sectors(call: &Call) -> impl Iterator<Item = Call> {
     })
 }
 
-/// Makes calls durable: from the unsynced ones into the image.
+/// Applies the operations that match `is_durable` to the image `durable`, and removes them from
+/// `unsynced`.
 fn settle(durable: &mut Image, unsynced: &mut Vec<Call>, is_durable: impl Fn(&Call) -> bool) {
     unsynced.retain(|call| {
         let settled = is_durable(call);

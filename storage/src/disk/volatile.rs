@@ -122,7 +122,8 @@ impl Content {
         self.pages.is_empty() && self.len == self.base_len && self.shown_len == self.base_len
     }
 
-    /// A page as it is now: what was written, else what the base shows, else zeros.
+    /// Returns a copy of a page: its unsynced content if it was written, and otherwise the
+    /// underlying file's, padded with zeros.
     fn page(&self, number: u64) -> io::Result<Page> {
         if let Some(page) = self.pages.get(&number) {
             return Ok(page.clone());
@@ -191,7 +192,8 @@ impl Content {
         Ok(())
     }
 
-    /// Writes everything through, piece by piece, so that a kill in between leaves only some of it.
+    /// Writes the buffered pages and length to the underlying file, and syncs it. Writes them in
+    /// pieces and in random order, so that a kill in between leaves a torn write.
     fn sync(&mut self, rng: &mut Rng) -> io::Result<()> {
         if self.shown_len < self.base_len {
             self.base.set_len(self.shown_len)?;
@@ -313,7 +315,7 @@ struct Names {
 }
 
 impl Names {
-    /// Forgets files that have no changes pending for the machine's disk.
+    /// Drops the in-memory records of files that are not open and have no unsynced changes.
     fn prune(&mut self) {
         let waiting = &self.waiting;
         self.seen.retain(|path, seen| {
@@ -334,7 +336,8 @@ pub struct VolatileDisk {
 }
 
 impl VolatileDisk {
-    /// A disk over another one; the seed decides in which order a sync goes through.
+    /// Wraps the disk `machine` so that writes stay in memory until they are synced. `seed` decides
+    /// the order in which a sync writes them.
     pub fn new(machine: Arc<dyn Disk>, seed: u64) -> Self {
         let rng = Arc::new(Mutex::new(Rng(seed)));
         Self { machine, names: Arc::default(), rng }

@@ -153,7 +153,8 @@ impl Log {
         Ok(Self { guard: Arc::new(ThreadGuard { shared, worker }) })
     }
 
-    /// Without a thread: writes what is queued and runs the callbacks, now.
+    /// Writes the queued operations and runs their callbacks on the calling thread. Does nothing if
+    /// the log has its own writer thread.
     pub fn work(&self) {
         if let Worker::Inline { writer, .. } = &self.guard.worker {
             run_inline(self.shared(), writer);
@@ -208,13 +209,13 @@ impl Log {
         self.shared().queue.lock().last
     }
 
-    /// The last saved vote, durable.
+    /// Returns the last durably saved Raft vote, encoded, or `None` if there is none.
     pub fn vote(&self) -> Option<Bytes> {
         self.shared().queue.lock().marks.vote.clone()
     }
 
-    /// Returns the last saved committed mark (written with the next commit, so it may be behind
-    /// after a crash).
+    /// Returns the encoded Raft commit position that was last given to `save_committed`. It reaches
+    /// the disk only with the log's next write, so it may be behind after a crash.
     pub fn committed(&self) -> Option<Bytes> {
         self.shared().queue.lock().marks.committed.clone()
     }
@@ -263,7 +264,8 @@ impl Log {
         self.submit(|_| Ok(Op::Vote(vote, done)));
     }
 
-    /// Remembers the committed mark; it is written with the next commit.
+    /// Stores the encoded Raft commit position in memory. It reaches the disk with the log's next
+    /// write.
     pub fn save_committed(&self, mark: Bytes) {
         let mut queue = self.shared().queue.lock();
         queue.marks.committed = Some(mark);
@@ -368,12 +370,14 @@ impl Log {
         queue.failure.as_ref().map_or(Ok(()), |failure| Err(failure.duplicate()))
     }
 
-    /// Ends the thread after committing what is queued.
+    /// Closes the log: writes what is queued, and stops the writer thread. Later writes fail.
     pub fn close(&self) {
         self.guard.close();
     }
 
-    /// Queues one op, or gives its callback back with an error; does the work if inline.
+    /// Queues the operation that `make` builds, and wakes the writer thread, or writes it now for
+    /// an inline log. If `make` refuses, or the log has failed or is closed, calls the operation's
+    /// callback with the error instead.
     fn submit(&self, make: impl FnOnce(&Queue) -> Result<Op, (OnDurable, std::io::Error)>) {
         let shared = self.shared();
         let refused = {
@@ -417,7 +421,8 @@ fn run_inline(shared: &Shared, writer: &Mutex<Writer>) {
 }
 
 impl Shared {
-    /// Poisons the log: everybody who waits for a commit is told that it will not come.
+    /// Marks the log as permanently failed: calls the failure hook, and fails all queued operations
+    /// and waiters with this error.
     fn fail(&self, error: Error) {
         tracing::error!(%error, "the log cannot go on; the node must stop");
         let answer = error.to_io();
@@ -442,7 +447,8 @@ impl Shared {
         queue.failure.is_none() && (!queue.ops.is_empty() || writer.is_purging())
     }
 
-    /// Sleeps until there is something to commit; `false` when the log is to end.
+    /// Blocks until there is something to write or purge, and returns `true`. Returns `false` once
+    /// the log has failed, or is closing with nothing left to write.
     fn wait_for_work(&self, writer: &Writer) -> bool {
         let mut queue = self.queue.lock();
         loop {

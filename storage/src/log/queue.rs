@@ -20,7 +20,7 @@ pub(super) enum Op {
 }
 
 impl Op {
-    /// Bytes of its entries.
+    /// Returns the total size of an append's entries in bytes, or 0 for any other operation.
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Append(entries, _) => entries.iter().map(|entry| entry.bytes.len()).sum(),
@@ -41,7 +41,8 @@ impl Op {
 /// An entry of this size is a chunk of a picture, or something equally rare.
 const LARGE_ENTRY_BYTES: usize = 32 << 10;
 
-/// What an entry takes of the cache. Large ones count 16 times, so that uploads cannot fill it all.
+/// Returns the bytes that an entry counts against the cache limit: its size, or 16 times that for a
+/// large entry, so that uploads cannot fill the cache.
 fn weight(entry: &Entry) -> usize {
     let bytes = entry.bytes.len();
     if bytes < LARGE_ENTRY_BYTES { bytes } else { 16 * bytes }
@@ -98,7 +99,8 @@ impl Queue {
         self.marks.purged.as_ref().map(|mark| mark.index)
     }
 
-    /// The first index that exists or will exist.
+    /// Returns the index at which the log starts, which is just after the last purged entry if it
+    /// was purged. That entry need not exist yet.
     pub(super) fn first(&self) -> u64 {
         self.purged_index().map_or(self.began, |index| index + 1)
     }
@@ -153,7 +155,8 @@ impl Queue {
         self.marks.purged = Some(mark.clone());
     }
 
-    /// Notes that the first `seq` ops are durable.
+    /// Records that the first `seq` operations are durable, and evicts old entries if the cache is
+    /// over its limit.
     pub(super) fn mark_durable(&mut self, seq: u64) {
         self.durable = seq;
         while self.pending.front().is_some_and(|pending| pending.seq <= seq) {

@@ -57,8 +57,8 @@ impl Writer {
         self.is_purging
     }
 
-    /// Takes what is queued, commits it, and runs the callbacks in order. Then removes one segment
-    /// that nobody needs.
+    /// Writes and syncs one batch of queued operations, and runs their callbacks in order. Then
+    /// deletes at most one fully purged segment file. An error fails the log permanently.
     pub(super) fn run(&mut self, shared: &Shared) {
         let batch = Self::drain(shared);
         let seq = batch.seq;
@@ -199,8 +199,8 @@ impl Writer {
         }
     }
 
-    /// Removes one segment at a time, oldest first, so that a crash never leaves a gap between
-    /// segments.
+    /// Deletes the oldest segment file if all its entries are purged. Deletes only one per call, so
+    /// that a crash never leaves a gap between segments.
     fn remove_obsolete(&mut self, shared: &Shared) -> Result<(), Error> {
         if !self.is_purging {
             return Ok(());

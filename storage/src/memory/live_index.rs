@@ -174,8 +174,9 @@ impl IndexCursor {
         self.ended
     }
 
-    /// Adds the keys that come next: about as many as are wanted, or fewer, even none, if many have
-    /// to be skipped.
+    /// Advances the cursor, and appends about `wanted` keys to `keys`, as of the cursor's revision.
+    /// The work per call is bounded, so it may append fewer or none before the end; check
+    /// `has_ended`.
     pub(crate) fn step(
         &mut self,
         indexes: &RwLock<LiveIndexes>,
@@ -219,8 +220,8 @@ impl IndexCursor {
         self.ended |= is_empty(&self.low, &self.high);
     }
 
-    /// Adds the next keys that have not changed since the reader began, at most `wanted`. Returns the last
-    /// key that it looked at if there may be more.
+    /// Appends to `found` up to `wanted` of the next keys in `now`, skipping those changed since
+    /// the cursor's revision. Returns the last key examined, or `None` at the end of the range.
     fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
         let enough = found.len().saturating_add(wanted);
         let (mut examined, mut last) = (0, None);
@@ -241,7 +242,8 @@ impl IndexCursor {
         last
     }
 
-    /// Continues to read the undo records; `false` if some are left.
+    /// Reads a bounded batch of new undo records, and notes for each changed key in the range
+    /// whether it existed at the cursor's revision. Returns whether all records have been read.
     fn read_undo_log(&mut self, index: &LiveIndex) -> bool {
         let first = self.undo_read.map_or_else(
             || index.undo_log.partition_point(|record| record.revision <= self.revision),

@@ -74,7 +74,8 @@ pub(crate) struct Memtable {
 }
 
 impl Memtable {
-    /// Writes a row at a revision later than all before.
+    /// Stores a row's new value or deletion at `revision`, which must be later than all before.
+    /// Drops older versions of the row that no reader within `horizon` needs.
     pub(crate) fn set(&mut self, row_key: RowKey, slot: Slot, revision: u64, horizon: ReadHorizon) {
         let weight = if table::has_blobs(row_key.0) { BLOB_WEIGHT } else { 1 };
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len) * weight;
@@ -104,7 +105,8 @@ impl Memtable {
         }
     }
 
-    /// The row's slot for a reader at `revision`; `None` if this layer says nothing about it.
+    /// Returns a row's value or deletion marker as of `revision`. Returns `None` if this memtable
+    /// has no such version, so that an older layer must be read.
     pub(crate) fn get(&self, row_key: &RowKey, revision: u64) -> Option<&Slot> {
         self.tables.get(&row_key.0)?.get(&row_key.1.into())?.at(revision)
     }

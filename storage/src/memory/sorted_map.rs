@@ -28,7 +28,8 @@ impl<K, V> Default for SortedMap<K, V> {
 pub(crate) struct Position(usize, usize);
 
 impl<K: Ord + Copy, V> SortedMap<K, V> {
-    /// The first entry for whose key `is_before` does not hold.
+    /// Returns the position of the first entry whose key does not satisfy `is_before`, or the end
+    /// if all do.
     fn position(&self, is_before: impl Fn(&K) -> bool) -> Position {
         // Keys that roughly ascend are at the end, or in the last leaf.
         let leaf = match self.fences.as_slice() {

@@ -150,12 +150,14 @@ pub(crate) struct Layers {
 }
 
 impl Layers {
-    /// Layers over a file without anything in memory.
+    /// Creates the read layers for the state file `base`, with an empty memtable and empty
+    /// in-memory indexes.
     pub(crate) fn over(base: BaseLayer) -> Self {
         Self { active: Arc::default(), frozen: None, base: Arc::new(base), live: Arc::default() }
     }
 
-    /// One row as a reader at `revision` sees it.
+    /// Returns a row's bytes as of `revision`, from memory or else the state file. Returns `None`
+    /// if it does not exist or was deleted.
     pub(crate) fn get(
         &self,
         table: TableId,
@@ -397,7 +399,8 @@ impl Scan {
         }
     }
 
-    /// The next live row; an index row has no bytes.
+    /// Advances the scan and returns the next key and value, skipping deleted rows; `None` at the
+    /// end. An index row's value is empty.
     pub(crate) fn next_row(&mut self) -> Result<Option<(Key, RowBytes)>, Error> {
         while let Some(key) = self.next_key() {
             let mut newest: Option<Slot> = None;

@@ -75,7 +75,7 @@ impl RowReader<'_> {
         Error::corrupt(self.path(), format!("{table}: unknown key"))
     }
 
-    /// Keys of an index between two bounds, either way.
+    /// Returns up to `limit` decoded keys of index `I` between two bounds, in the given direction.
     pub(crate) fn keys<I: Index>(
         &self,
         low: Bound<Key>,
@@ -276,7 +276,7 @@ impl ReadView {
         RowReader { layers: &self.layers, cache: &self.cache, revision: self.applied.index() }
     }
 
-    /// Returns the applied position of the rows.
+    /// Returns the log position whose state this view shows.
     pub fn applied(&self) -> Applied {
         self.applied.clone()
     }

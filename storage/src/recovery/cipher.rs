@@ -8,11 +8,12 @@ use crate::error::Error;
 
 /// Authenticated encryption under the versions of the master key.
 pub trait Cipher: Debug + Send + Sync {
-    /// Encrypts one part of a file; `None` if the version is missing.
+    /// Encrypts one part of a file, bound to its `place`. Returns `None` if the key version that
+    /// `place` names is missing.
     fn seal(&self, place: Place<'_>, plain: &[u8]) -> Option<Vec<u8>>;
 
-    /// Decrypts one part of a file; `None` if the version is missing or has the wrong key, or the
-    /// part was changed or moved.
+    /// Decrypts one part of a file. Returns `None` if the key for the version in `place` is missing
+    /// or wrong, or the part was changed or moved.
     fn open(&self, place: Place<'_>, sealed: &[u8]) -> Option<Vec<u8>>;
 }
 

@@ -111,7 +111,8 @@ impl TableDigest {
 }
 
 impl Inspection {
-    /// Opens a stopped directory; `InUse` while its node runs.
+    /// Locks a stopped node's data directory, and opens it for reading only. Fails with `InUse`
+    /// while the node runs.
     pub fn open(path: &Path) -> Result<Self, Error> {
         Self::open_on(Arc::new(RealDisk), path)
     }
@@ -136,8 +137,9 @@ impl Inspection {
         Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), locked })
     }
 
-    /// Returns the rows and indexes. Those in memory are made when they are first asked for:
-    /// inspecting the log must work even if rows cannot be decoded.
+    /// Returns the layers through which rows and indexes are read. Builds the in-memory indexes on
+    /// the first call rather than on opening, because inspecting the log must work even if rows
+    /// cannot be decoded.
     fn layers(&self) -> Result<&Layers, Error> {
         let mut filled = self.filled.lock();
         if !*filled {
@@ -152,7 +154,7 @@ impl Inspection {
         &self.identity
     }
 
-    /// How far the last checkpoint is; `hash` is the stored one.
+    /// Returns the log position of the last checkpoint. Its `hash` is as stored, not recomputed.
     pub fn applied(&self) -> Applied {
         self.meta.applied()
     }
@@ -199,7 +201,8 @@ impl Inspection {
         Ok(LogSummary { purged, last, vote, committed, entries, bytes })
     }
 
-    /// Visits the entries of a range that the log has, in order, until told to stop.
+    /// Calls `visit` with each log entry in `range`, in order, until it returns `false`. Skips
+    /// indexes outside the log.
     pub fn entries(
         &self,
         range: Range<u64>,

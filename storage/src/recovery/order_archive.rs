@@ -46,7 +46,8 @@ pub fn pack(number: u64, contents: &Contents, level: Level) -> Result<(FileId, B
     Ok((FileId::of(number, &content), packed.into()))
 }
 
-/// Makes a file again from its rows, in a cluster at `level`; `None` if they are not its rows.
+/// Rebuilds the bytes of archive file `id` from `contents`, trying the encoding of each feature
+/// level up to `level`. Returns `None` if no result matches the checksum in `id`.
 pub fn repack(id: FileId, contents: &Contents, level: Level) -> Result<Option<Bytes>, Error> {
     // The level may have been raised after the file was made. The highest comes first, because rows
     // with its fields cannot be encoded below it.
@@ -69,7 +70,8 @@ impl OrderFiles {
         Self { disk: Arc::clone(&dir.disk), dir: dir.file(FOLDER), writing: Arc::default() }
     }
 
-    /// Stores a file, whole or not at all. It is durable when this returns.
+    /// Atomically and durably writes an order archive file. Fails if `packed` does not match the
+    /// checksum in `id`.
     pub fn write(&self, id: FileId, packed: &[u8]) -> Result<(), Error> {
         let (path, part) = (self.path(id), self.dir.join(PART));
         unpack(&path, id, packed)?;
@@ -85,14 +87,14 @@ impl OrderFiles {
         write().map_err(|error| Error::io(&path, error))
     }
 
-    /// A file as it is stored, if its checksum matches.
+    /// Returns an order archive file's compressed bytes. Fails if its checksum does not match.
     pub fn read(&self, id: FileId) -> Result<Bytes, Error> {
         let path = self.path(id);
         let packed = self.disk.read(&path).map_err(|error| Error::io(&path, error))?;
         unpack(&path, id, &packed).map(|_| packed.into())
     }
 
-    /// The rows of a file.
+    /// Reads and verifies an order archive file, and returns its decoded orders and journal rows.
     pub fn contents(&self, id: FileId) -> Result<Contents, Error> {
         let path = self.path(id);
         let packed = self.disk.read(&path).map_err(|error| Error::io(&path, error))?;

@@ -33,7 +33,7 @@ const FIRST: u64 = 1;
 const GROWTH_MIN: u64 = 64 * 1024;
 const GROWTH_MAX: u64 = 1024 * 1024;
 
-/// The name of a segment.
+/// Returns the file name of the log segment with this number.
 fn name(number: u64) -> String {
     format!("{PREFIX}{number:08}")
 }
@@ -63,7 +63,8 @@ pub(crate) struct Tail {
 }
 
 impl Tail {
-    /// Writes a frame, but does not sync it. Returns where it begins.
+    /// Appends a frame to the current segment without syncing it, and returns its offset. Extends
+    /// the file first if necessary.
     pub(crate) fn write(&mut self, frame: &mut FrameBuilder) -> Result<u64, Error> {
         let (segment, at) = (Arc::clone(&self.segment), self.at);
         let end = at + frame.size();
@@ -91,7 +92,8 @@ impl Tail {
         Arc::clone(&self.segment)
     }
 
-    /// Whether a frame of this size is to go into the next segment.
+    /// Returns whether `frame` would take the current segment beyond `segment_bytes`, and so
+    /// belongs in a new one.
     pub(crate) fn is_full_for(&self, frame: &FrameBuilder, segment_bytes: u64) -> bool {
         self.at + frame.size() > segment_bytes
     }
@@ -119,7 +121,7 @@ impl Tail {
     }
 }
 
-/// Makes the first segment of a new directory; its name is durable with the directory.
+/// Creates the first log segment in a new data directory. The caller must sync the directory.
 pub(crate) fn create_first(
     disk: &dyn Disk,
     dir: &Path,
@@ -267,7 +269,8 @@ fn missing(path: &Path) -> Error {
     Error::missing(path, std::io::ErrorKind::NotFound.into())
 }
 
-/// Whether a segment holds nothing but its head, or not even that.
+/// Returns whether a segment's bytes hold at most its initial frame, as when its creation was
+/// interrupted. Returns `false` if they are damaged.
 fn is_being_made(bytes: &[u8], number: u64) -> bool {
     let end = match frame::find(bytes, 0, number) {
         FrameLookup::Frame { next, .. } => next,

@@ -24,7 +24,7 @@ impl Segment {
         Ok(bytes)
     }
 
-    /// Its size in bytes, as far as that can be told.
+    /// Returns the segment file's size in bytes, or 0 if that cannot be read.
     pub(crate) fn size(&self) -> u64 {
         self.file.len().unwrap_or(0)
     }

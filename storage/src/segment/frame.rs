@@ -65,7 +65,7 @@ pub(crate) struct Entries<'a> {
 }
 
 impl<'a> Entries<'a> {
-    /// The bytes of one entry after another.
+    /// Iterates over the record's log entries, yielding the bytes of each.
     pub(crate) fn iter(self) -> impl Iterator<Item = &'a [u8]> {
         let mut rest = Reader(self.bytes);
         (0..self.count).map_while(move |_| rest.value())
@@ -135,8 +135,8 @@ impl FrameBuilder {
         self.bytes.put_u32_le(count);
     }
 
-    /// Adds entries that follow each other; returns how many, and where the record is in the
-    /// payload.
+    /// Adds consecutive log entries to the frame as one record. Returns their count, and the
+    /// record's offset in the payload.
     pub(crate) fn entries(&mut self, entries: &[Entry]) -> (u32, u32) {
         let offset = to_u32(self.bytes.len().saturating_sub(HEADER_BYTES));
         self.bytes.put_u8(ENTRIES);
@@ -154,7 +154,9 @@ impl FrameBuilder {
         self.bytes.put_slice(bytes);
     }
 
-    /// The finished frame. `reserved` is how long its segment is on disk by then.
+    /// Completes the frame with its end marker, header and padding, and returns its bytes. `number`
+    /// is the frame's sequence number, and `reserved` the length of the segment file when it is
+    /// written.
     pub(crate) fn finish(&mut self, segment: u64, number: u64, reserved: u64) -> &[u8] {
         self.bytes.put_u8(END);
         let payload = self.bytes.get(HEADER_BYTES..).unwrap_or_default();
@@ -235,7 +237,8 @@ pub(crate) enum FrameLookup<'a> {
     Damage(&'static str),
 }
 
-/// Looks for a frame at `at`, a multiple of 32.
+/// Parses and verifies the frame at offset `at`, a multiple of 32, in the bytes of segment
+/// `number`. Unwritten space and a torn write give `Nothing`; any other defect gives `Damage`.
 pub(crate) fn find(segment: &[u8], at: usize, number: u64) -> FrameLookup<'_> {
     let Some(header_bytes) = segment.get(at..).and_then(<[u8]>::first_chunk::<HEADER_BYTES>) else {
         return FrameLookup::Nothing;
@@ -275,8 +278,9 @@ pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     is_whole.then_some(payload).ok_or("a frame does not match its checksum")
 }
 
-/// Returns whether a sector of these bytes was never written. They are at `offset` of a file that
-/// held zeros.
+/// Returns whether a payload at file offset `offset` looks like a torn write: its part in some
+/// sector is all zeros. Segments are filled with zeros beforehand, so that sector counts as never
+/// written.
 fn is_torn(payload: &[u8], offset: usize) -> bool {
     // Skips the header's sector, which must have been written because the header was.
     let others = offset.next_multiple_of(SECTOR_BYTES) - offset;

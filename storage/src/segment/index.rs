@@ -65,7 +65,7 @@ impl Index {
         self.extents.back().map(|extent| extent.end().saturating_sub(1))
     }
 
-    /// The first entry and how many there are, if any.
+    /// Returns the first entry's log index and the number of entries, or `None` if there are none.
     pub(crate) fn span(&self) -> Option<(u64, u32)> {
         let first = self.first()?;
         let count = self.extents.back()?.end() - first;

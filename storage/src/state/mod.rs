@@ -74,7 +74,8 @@ pub struct StateOptions {
 }
 
 impl Default for StateOptions {
-    /// 128 MiB of pages; a checkpoint every second or 16 MiB.
+    /// Returns the defaults: a page cache of 128 MiB, and a checkpoint every second or after 16 MiB
+    /// of writes.
     fn default() -> Self {
         Self {
             cache_bytes: 128 * 1024 * 1024,
@@ -109,7 +110,7 @@ pub struct Decided {
 }
 
 impl Decided {
-    /// The answer, decoded; fails for one of a later release.
+    /// Decodes the command's outcome. Fails if it is malformed, or in a newer release's format.
     pub fn outcome(&self) -> Result<Outcome, codec::DecodeError> {
         codec::decode_versioned(&self.outcome.0, "an outcome")
     }
@@ -211,9 +212,9 @@ impl State {
         Ok(Self { guard: Arc::new(ThreadGuard { shared, thread: Some(Mutex::new(Some(thread))) }) })
     }
 
-    /// Opens `state.redb` without a thread: apply checkpoints by itself after
-    /// `checkpoint_bytes`, and nothing else does but [`State::checkpoint`]. For simulation and
-    /// tests.
+    /// Opens `state.redb` without a checkpoint thread, for simulation and tests. There are no timed
+    /// checkpoints: `apply` saves one after `checkpoint_bytes` of writes, and [`State::checkpoint`]
+    /// on request.
     pub fn open_inline(dir: &DataDir, options: StateOptions, log: Log) -> Result<Self, Error> {
         let shared = Self::load(dir, options, log)?;
         Ok(Self { guard: Arc::new(ThreadGuard { shared, thread: None }) })
@@ -285,11 +286,11 @@ impl State {
         failure.hook = Some(hook);
     }
 
-    /// Applies committed entries in order; returns one item for each that has a command. `meta` is
-    /// what `applied().meta` gives from then on.
+    /// Applies committed entries in order, and returns the result of each that has a command.
+    /// Stores `meta` as Raft's metadata. Blocks while too many writes await a checkpoint.
     ///
-    /// Readers see all of it or nothing, and do not wait. An error means that nothing of this call
-    /// may be answered.
+    /// Readers see all of the entries or none, and do not wait. After an error, the state is
+    /// unusable, and none of these commands may be answered.
     pub fn apply(&self, entries: &[Committed], meta: Bytes) -> Result<Vec<Decided>, Error> {
         let shared = self.shared();
         shared.wait_for_room(self.guard.thread.is_some());
@@ -318,7 +319,8 @@ impl State {
         Ok(decided)
     }
 
-    /// Whether `apply` would go ahead now, without waiting for a checkpoint to take rows.
+    /// Returns whether the unsaved writes are few enough for `apply` to run without waiting for a
+    /// checkpoint.
     pub fn has_room(&self) -> bool {
         self.shared().has_room()
     }
@@ -333,7 +335,8 @@ impl State {
         Ok(ReadView::new(layers, cache, Arc::clone(&shared.open), now.applied.clone()))
     }
 
-    /// Reads rows as the last applied entry left them. An error of the disk poisons the state.
+    /// Runs `f` on a view of the state as of the last applied entry. A read error or a panic in `f`
+    /// makes this and all later reads and writes fail.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
         let (mut f, mut answer) = (Some(f), None);
         self.read_once(&mut |view| answer = f.take().map(|f| f(view)))?;
@@ -357,8 +360,8 @@ impl State {
         }
     }
 
-    /// The hash right after a revision (or the last applied one before it), while remembered.
-    /// `None` for a revision that is still ahead.
+    /// Returns the state hash as of `revision`, or `None` if that is not applied yet or too old to
+    /// be remembered.
     pub fn hash_at(&self, revision: Revision) -> Option<StateHash> {
         self.shared().applier.lock().hash_at(revision)
     }
@@ -403,13 +406,14 @@ impl State {
         primary.map(|table| (table.name, applier.meta.count(table.id))).collect()
     }
 
-    /// Makes everything applied so far durable, and checks some more pages; blocks.
+    /// Blocks until everything applied so far is durable, and returns that position. First verifies
+    /// the checksums of a batch of the state file's unchecked pages.
     pub fn checkpoint(&self) -> Result<Applied, Error> {
         self.shared().check_pages()?;
         self.shared().checkpoint()
     }
 
-    /// A stream of everything at one revision; checkpoints first.
+    /// Saves a checkpoint, and returns a reader that streams the whole state as of that checkpoint.
     pub fn snapshot(&self) -> Result<SnapshotReader, Error> {
         let shared = self.shared();
         let mut saved = shared.saved.lock();
@@ -427,9 +431,9 @@ impl State {
         SnapshotWriter::create(&shared.locked, shared.blobs.receive(), shared.options.cache_bytes)
     }
 
-    /// Verifies what was received, swaps it in, and returns the new applied position. A snapshot
-    /// that is behind the state is refused and changes nothing; [`SnapshotWriter::write_chunk`] has
-    /// already refused unreadable rows.
+    /// Verifies a received snapshot, replaces the whole state with it, and returns the new applied
+    /// position. A snapshot that is behind the state is refused and changes nothing;
+    /// [`SnapshotWriter::write_chunk`] has already refused unreadable rows.
     pub fn install(&self, writer: SnapshotWriter) -> Result<Applied, Error> {
         let shared = self.shared();
         let mut saved = shared.saved.lock();
@@ -475,7 +479,7 @@ impl State {
 }
 
 /// Creates the applier for a state file. Its in-memory indexes are `live` if given, and otherwise
-/// rebuilt from the rows.
+/// rebuilt from the rows. A rebuild skips the index `without`, for a seeded bug.
 fn load_applier(
     db: &Arc<OpenFile>,
     path: &Path,
@@ -494,7 +498,9 @@ fn load_applier(
     Ok(Applier::new(layers, meta))
 }
 
-/// Decides and writes entries one after the other.
+/// Runs each entry's command through the domain rules, writes its changes to memory, and returns
+/// the commands' results. Stores `meta` as Raft's metadata. Fails on an entry that was already
+/// applied.
 fn apply_all(
     applier: &mut Applier,
     open: &OpenViews,
@@ -535,8 +541,9 @@ fn apply_all(
     Ok(answers)
 }
 
-/// Decides one command over the rows as they are. A read error wins over whatever was concluded
-/// from it, panics included: rules rely on rows that one bad disk may not deliver.
+/// Runs the domain rules for one command, without writing. Returns its outcome and changes, and the
+/// hashes of the rows read. A panic becomes an error. A read error overrides any result or panic,
+/// because the rules rely on rows that a bad disk may not deliver.
 fn decide(
     applier: &Applier,
     command: &Command,
@@ -560,12 +567,13 @@ fn decide(
 }
 
 impl Shared {
-    /// The error that poisoned the state, if one did.
+    /// Fails with the stored error if the state has failed before.
     pub(crate) fn check(&self) -> Result<(), Error> {
         self.failure.lock().error.as_ref().map_or(Ok(()), |error| Err(error.duplicate()))
     }
 
-    /// Poisons the state; gives the error back for the caller.
+    /// Marks the state as permanently failed, calls the failure hook the first time, and wakes
+    /// blocked appliers. Returns `error`, or the page corruption that caused it.
     pub(crate) fn fail(&self, error: Error) -> Error {
         let error = self.pages.explain(&self.path, error);
         let mut failure = self.failure.lock();
@@ -581,7 +589,8 @@ impl Shared {
         error
     }
 
-    /// Checks some pages that nobody has read yet. Returns whether more are left.
+    /// Verifies a batch of the state file's unchecked pages, and returns whether more are left.
+    /// Damage fails the state permanently.
     fn check_pages(&self) -> Result<bool, Error> {
         self.pages.step(&self.path).map_err(|error| self.fail(error))
     }
@@ -591,7 +600,8 @@ impl Shared {
         self.wanted.notify_one();
     }
 
-    /// Wakes waiting appliers, under the lock that they hold from their check to their wait.
+    /// Wakes the `apply` calls that wait for a checkpoint to make room. Takes their lock first, so
+    /// that none misses the wake-up between its check and its wait.
     fn notify_taken(&self) {
         let _wake = self.wake.lock();
         self.taken.notify_all();
@@ -616,7 +626,8 @@ impl Shared {
         }
     }
 
-    /// Body of the checkpoint thread. After a start, it checks pages between the checkpoints.
+    /// Saves a checkpoint at each interval or on request, until the state closes or fails. In
+    /// between, verifies the state file's pages that are still unchecked since startup.
     fn run_checkpoints(&self) -> Result<(), Error> {
         let mut last = Instant::now();
         loop {

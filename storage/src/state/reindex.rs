@@ -28,7 +28,8 @@ use crate::read::scan::{BaseLayer, Layers};
 /// several passes over the rows.
 const KEYS_MAX: usize = 2_000_000;
 
-/// The index rows of an encoded row.
+/// Decodes a row of `table`, and returns the index entries derived from it. Returns `None` if this
+/// release has no such primary table.
 pub(crate) fn of_row(
     table: TableId,
     bytes: &[u8],
@@ -84,8 +85,8 @@ fn find(id: TableId) -> Result<Table, Error> {
     table::find(id).ok_or_else(|| Error::Invariant(format!("there is no table {}", id.0)))
 }
 
-/// The first key that indexes in memory may need, according to the single row of `table`; `None`
-/// without that row.
+/// Reads the key from which a rebuild of in-memory indexes must scan, which the single row of
+/// `table` records. Returns `None` without that row, and all rows must then be scanned.
 fn live_from_key(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
     struct Visit<'a>(&'a [u8]);
     impl KindVisitor for Visit<'_> {
@@ -106,8 +107,8 @@ pub(crate) fn is_current(meta: &StateMeta) -> bool {
     wanted.len() == meta.indexes.len() && wanted.iter().all(|id| meta.indexes.contains(id))
 }
 
-/// Makes the indexes that the file lacks, and deletes the tables of those that this release does not
-/// keep. After that the file belongs to this release.
+/// Builds the stored indexes that the state file lacks, and deletes the tables that this release
+/// does not keep. Returns `meta`, updated with this release and its indexes.
 pub(crate) fn ensure(db: &Arc<OpenFile>, path: &Path, meta: StateMeta) -> Result<StateMeta, Error> {
     let meta = StateMeta { release: RELEASE.to_owned(), ..meta };
     let wanted = stored_indexes();
@@ -135,8 +136,8 @@ pub(crate) fn ensure(db: &Arc<OpenFile>, path: &Path, meta: StateMeta) -> Result
     Ok(meta)
 }
 
-/// Deletes the tables that this release does not keep. Those of rows that it does not know are empty:
-/// a file with such rows was refused before.
+/// Deletes the tables that this release does not keep. No primary data is lost, because a file with
+/// rows in an unknown primary table was refused earlier.
 fn delete_unknown(txn: &redb::WriteTransaction, path: &Path) -> Result<(), Error> {
     let tables = txn.list_tables().map_err(|error| redb_error(path, error))?;
     let is_kept = |name: &str| {

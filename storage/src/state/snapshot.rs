@@ -137,7 +137,8 @@ impl SnapshotReader {
         Ok(Some(chunk.into()))
     }
 
-    /// Adds rows of a table after a key; returns where to continue.
+    /// Appends the rows of `table` after the key `last` to `chunk`, until it is full or the table
+    /// ends. Returns the table and key at which to continue, or `None` after the last table.
     fn fill(
         &mut self,
         chunk: &mut Vec<u8>,
@@ -223,7 +224,8 @@ enum Record<'a> {
     Trailer(&'a [u8]),
 }
 
-/// Takes the next record off the front.
+/// Parses the next snapshot record, and advances `rest` past it. Returns `None` if it is cut short
+/// or of an unknown kind.
 fn take_record<'a>(rest: &mut &'a [u8]) -> Option<Record<'a>> {
     fn take<'a>(rest: &mut &'a [u8], len: usize) -> Option<&'a [u8]> {
         let (taken, tail) = rest.split_at_checked(len)?;
@@ -307,8 +309,9 @@ impl SnapshotWriter {
         self.meta.as_ref().map(StateMeta::applied)
     }
 
-    /// Takes the next chunk, in order. A bad checksum and a row that cannot be read are `Corrupt`;
-    /// what a later release wrote is `Foreign`.
+    /// Verifies the snapshot's next chunk, and writes its rows to the new state file. Fails with
+    /// `Corrupt` for a damaged or out-of-order chunk, and with `Foreign` for data that only a later
+    /// release can read.
     pub fn write_chunk(&mut self, chunk: &[u8]) -> Result<(), Error> {
         let body = chunk.len().checked_sub(SUM_BYTES).filter(|len| *len >= HEAD_BYTES);
         let (body, sum) = body
@@ -388,7 +391,8 @@ impl SnapshotWriter {
         }
     }
 
-    /// The table with a number; `None` for an index of another release.
+    /// Looks up the stored table with this id. Returns `None` for an index that this release does
+    /// not store, and fails for an unknown primary table.
     fn find(&self, id: TableId) -> Result<Option<Table>, Error> {
         let found = table::find(id).filter(|table| table.is_stored());
         if found.is_none() && id < FIRST_INDEX {
@@ -404,7 +408,8 @@ impl SnapshotWriter {
         Ok(found)
     }
 
-    /// Adds a row to the hash, after checking that it can be decoded.
+    /// Adds a received row to the running state hash. Fails unless it decodes and matches `key`.
+    /// Ignores index rows.
     fn count(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<(), Error> {
         if table.is_primary() {
             match row_key(table.id, value) {

@@ -129,7 +129,9 @@ impl Applier {
         self.hashes.get(position).map(|(_, hash)| StateHash(*hash))
     }
 
-    /// Writes the changes of one log entry. `read_set` are hashes of rows that were read for it.
+    /// Writes one log entry's row changes to memory, and updates the indexes, caches, row counts,
+    /// state hash and feature level. `read_set` has the hashes of the rows that were read for the
+    /// entry.
     ///
     /// Readers wait for the locks of the layers, so the writes are prepared first and the locks are
     /// held only to insert them.
@@ -236,8 +238,8 @@ impl Applier {
     }
 }
 
-/// The level that a cluster was raised to; an error if this release does not know it. It must not
-/// go on then: others write and decide by rules that it does not have.
+/// Returns the feature level in `row`, or fails if it is too new for this release. The node must
+/// stop then, because the others write and decide by rules that it does not have.
 fn known_level(row: &FeatureLevel, path: &Path) -> Result<Level, Error> {
     let (level, known) = (row.level(), Level::KNOWN);
     if level <= known {

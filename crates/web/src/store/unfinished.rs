@@ -24,7 +24,8 @@ const ANOTHER: &str = "another";
 /// How long the browser remembers an order that has no deadline.
 const OPEN_ENDED_SECONDS: u64 = 24 * 60 * 60;
 
-/// Sets the order's reminder cookie if the order is unpaid, and deletes it otherwise.
+/// Sets the cookie that reminds the buyer of an unpaid order. If the order is no longer awaiting
+/// payment, deletes that cookie.
 pub(super) fn note(v: &Visit, order: &OrderBody) {
     remember(v, order, None);
 }
@@ -86,9 +87,10 @@ pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     }
 }
 
-/// Returns a confirmation page if the buyer already has an unpaid order for this product, or `None`
-/// if the purchase may proceed. Sales do not need this, because the API refuses a second unpaid
-/// order there.
+/// Returns a confirmation page if the buyer already has an unpaid order for this product. Returns
+/// `None` if not, if they have confirmed, or if the idempotency `key` shows a retry. Also updates
+/// the cookies of the orders that it reads. Sales do not need this, because the API refuses a
+/// second unpaid order there.
 pub(super) async fn ask_before_repeating(
     v: &Visit,
     product: &str,

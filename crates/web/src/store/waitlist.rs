@@ -25,7 +25,8 @@ use crate::{form, url};
 /// The field of a form that leads to a waiting room: `draw` before the opening, and `line` after it.
 pub(super) const ROOM_FIELD: &str = "room";
 
-/// Returns whether a sale has a waiting room: its waitlist can have entries while units are free.
+/// Returns whether a sale has a waiting room, where buyers queue even while units are free. A draw
+/// has one, and so does a waitlist that admits buyers at a limited rate.
 pub(super) fn has_room(sale: &SaleBody) -> bool {
     sale.opening.is_draw() || (sale.waitlist && sale.admit_per_second.is_some())
 }
@@ -103,7 +104,8 @@ fn buy_instead(v: &Visit) -> Page {
     Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
 }
 
-/// The form that lowers the quantity of an entry that waits, if it asks for more than one unit.
+/// Renders the form that lowers a waitlist entry's quantity and then goes to the page `next`.
+/// Renders nothing if the quantity is 1, or the feature level does not allow the change.
 pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
     html! { @if entry.quantity > 1 && v.shop.offers(op::update_waitlist_entry::OPERATION) {
         details.lower {
@@ -120,7 +122,8 @@ pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Ma
     } }
 }
 
-/// Lowers the quantity. If the entry has ended, the next page shows its status.
+/// Handles the form that lowers the quantity of waitlist entry `id`, and redirects to the next
+/// page. An entry that has already ended is no error: that page shows its status.
 pub(super) async fn lower(v: &Visit, id: &str) -> Result<Page, PageError> {
     let quantity = form::count(v, v.form_value("quantity"), 1..=LINE_QUANTITY_MAX);
     let quantity = quantity.map_err(|why| form::invalid(v, "quantity", why))?;
@@ -135,8 +138,8 @@ pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
     v.send(op::leave_waitlist(id)).await
 }
 
-/// Renders the form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it
-/// keeps this request's access code.
+/// Renders the form that joins the waitlist of the sale or product `target`. With `asks_for_code`,
+/// it has an input for an access code; otherwise it passes on this request's code.
 pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Markup {
     html! {
         form method="post" action="/places" {

@@ -37,7 +37,8 @@ struct Api<'v> {
 }
 
 impl Api<'_> {
-    /// Sends a call. The body of a success is left unread.
+    /// Sends an API call, with the visitor's session if `is_logged_in` is set. Returns a successful
+    /// response with its body unread; any other status becomes an error.
     async fn open(&self, call: &Call) -> Result<Response, PageError> {
         let v = self.visit;
         if self.is_logged_in {
@@ -47,7 +48,8 @@ impl Api<'_> {
         }
     }
 
-    /// Sends a request, and takes a typed response if the route has one.
+    /// Sends an API request and returns the response object. Takes it as a Rust value if the route
+    /// offers that, and otherwise decodes the JSON body.
     async fn send_typed<T: Object>(self, request: Request<T>) -> Result<Arc<T>, PageError> {
         let call = request.call;
         let mut response = Self { accept: Some(AcceptTyped), ..self }.open(&call).await?;
@@ -126,7 +128,7 @@ impl Visit {
         self.send_typed(request).await
     }
 
-    /// Returns when the browser's access token expires.
+    /// Returns when the browser's access token expires, or `None` without a usable token.
     pub(crate) fn login_ends_at(&self) -> Option<Millis> {
         self.host.token_ends_at(self.cookies.lock().access.as_ref()?)
     }
@@ -186,7 +188,9 @@ impl Visit {
         Ok(self.api(true).open(&request.call).await?.into_body())
     }
 
-    /// Whether the node refuses an order with this key as sold out, without a call of the API.
+    /// Checks whether the node can refuse the visitor's order for `line` as sold out, without a
+    /// full API call. `key` is the order's idempotency key. `false` does not promise that units are
+    /// left.
     pub(crate) async fn is_sold_out(&self, key: &str, line: RequestedLine) -> bool {
         let token = &self.cookies.lock().access.clone().unwrap_or_default();
         let click = Click { token, key, line, peer: self.peer, headers: &self.headers };
@@ -241,7 +245,8 @@ impl Visit {
         }
     }
 
-    /// Calls with the access token, and refreshes the session if that has expired.
+    /// Sends an API call with the visitor's access token. If the token is missing or rejected,
+    /// refreshes the session and sends the call with the new token.
     async fn open_authenticated(
         &self,
         call: &Call,
@@ -280,7 +285,9 @@ impl Visit {
         }
     }
 
-    /// Sends a call to the API of this node.
+    /// Sends a call to this node's API, and returns a successful response with its body unread. A
+    /// refusal becomes a `PageError`, reworded for the visitor. Records the revision of a response
+    /// about a waitlist entry or order, for later local reads.
     async fn open(
         &self,
         call: &Call,
@@ -336,7 +343,8 @@ impl Visit {
     }
 }
 
-/// Returns whether a call reads or changes an entry, or reads the order that one may have become.
+/// Returns whether a call reads or changes a waitlist entry, or reads an order, which an entry may
+/// have turned into.
 fn shows_entry(call: &Call) -> bool {
     let operation = call.operation;
     operation.path.contains("/waitlist-entries") || operation.name == op::get_order::OPERATION.name

@@ -130,7 +130,8 @@ impl Visit {
         })
     }
 
-    /// Returns whether the feature level has an operation, and the visitor's role may use it.
+    /// Returns whether an API operation is available at the shop's feature level, and the visitor's
+    /// role may use it.
     pub(super) fn offers(&self, operation: &Operation) -> bool {
         self.shop.offers(operation) && self.may(operation)
     }
@@ -159,8 +160,8 @@ impl Visit {
         }
     }
 
-    /// Returns whether the language differs from the one that a shared cache would give this
-    /// browser.
+    /// Returns whether the visitor's language cookie selects another language than the URL and
+    /// headers alone would. A shared cache would then serve the wrong language.
     pub(super) fn has_own_language(&self) -> bool {
         self.cookies.lock().language.is_some()
             && self.locale != language::of(&self.shop, &self.uri, &self.headers, None)
@@ -172,8 +173,8 @@ impl Visit {
         (self.uri, self.form, self.is_resumed) = (action, form, true);
     }
 
-    /// Returns whether the sender is a script that cannot see a redirect's target, and so follows
-    /// it manually.
+    /// Returns whether the request has the `x-manual-redirect` header. Scripts send it when they
+    /// cannot see a redirect's target, and so follow it manually.
     pub(super) fn redirects_by_script(&self) -> bool {
         self.headers.contains_key("x-manual-redirect")
     }
@@ -201,8 +202,9 @@ impl Visit {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }
 
-    /// Returns the page's cache key, in case it is public. Ignores unknown parameters, which links
-    /// from other sites add.
+    /// Returns the key under which this page is cached if it is public, or `None` for a POST or a
+    /// request with an access code. Ignores unknown query parameters, which links from other sites
+    /// add.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
         let takes_query = !url::ignores_query(self.path());
         let known = ["q", "cursor", "variant"];
@@ -212,7 +214,7 @@ impl Visit {
         is_shared.then(|| (self.path().to_owned(), known, self.locale, version))
     }
 
-    /// What was entered in a field; empty if there is no such field.
+    /// Returns a form field's trimmed value, or an empty string if there is no such field.
     pub(super) fn form_value(&self, field: &str) -> &str {
         self.form.get(field).map_or("", |text| blank::trim(text))
     }
@@ -243,7 +245,8 @@ impl Visit {
         &mut self.form
     }
 
-    /// The variant that the form of this request has chosen, if it has a size picker.
+    /// Returns the id of the variant chosen in the submitted form's size picker, or `None` if the
+    /// form has no picker.
     pub(super) fn chosen_variant(&self) -> Option<&str> {
         Some(self.form_value("target")).filter(|id| self.form.contains_key(&price_field_of(id)))
     }
@@ -336,14 +339,14 @@ pub(super) fn quantity_field_of(item: &str) -> String {
     format!("quantity-{item}")
 }
 
-/// The field in which a size picker sends the price of one variant.
+/// Returns the name of the form field in which a size picker sends this variant's price.
 pub(super) fn price_field_of(variant: &str) -> String {
     format!("price-{variant}")
 }
 
-/// Guards against CSRF: returns whether the browser says that a form was on a page of this site.
-/// Only browsers have cookies that another site could abuse, and every browser sends one of these
-/// headers with a form.
+/// Guards against CSRF: checks by `Sec-Fetch-Site`, or else `Origin`, that a form came from this
+/// site. Returns `true` without either header: every browser sends one, and only browsers have
+/// cookies that another site could abuse.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {

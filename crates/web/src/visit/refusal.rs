@@ -48,8 +48,8 @@ fn title(v: &Visit, code: Code) -> Option<String> {
     })
 }
 
-/// Returns whether the error is in a hidden field or a link, and not in anything that the visitor
-/// typed.
+/// Returns whether an error code points to an outdated page: the fault is in a hidden field or a
+/// link, and not in anything that the visitor typed.
 fn is_stale_page(code: Code) -> bool {
     matches!(
         code,

@@ -110,7 +110,8 @@ pub(super) fn node_id(certificate: &CertificateDer<'_>) -> Option<u64> {
     ids.next().filter(|_| ids.next().is_none())
 }
 
-/// Fails if there is a certificate, and it is not for node `id`.
+/// Fails if `certified`, the node id in a certificate, differs from `id`. `None` means that no
+/// certificate is used, and passes.
 pub(crate) fn require_id(certified: Option<u64>, id: u64) -> Result<(), String> {
     match certified {
         Some(other) if other != id => Err(format!(

@@ -59,8 +59,9 @@ impl SnapshotTransfers {
         TransferGuard { transfers: self, number }
     }
 
-    /// Counts an attempt once a member has accepted the snapshot connection. A member that is down
-    /// is not counted.
+    /// Counts an attempt to send `member` a snapshot in `term`, and forgets those of earlier terms.
+    /// Call it once the member has accepted the connection, so that a member that is down is not
+    /// counted.
     pub(crate) fn count_attempt(&self, term: u64, member: u64) {
         self.sent.inc();
         let mut attempts = self.attempts.lock();
@@ -101,7 +102,8 @@ impl SnapshotTransfers {
 }
 
 impl TransferGuard<'_> {
-    /// Records that the member has received the snapshot.
+    /// Records that the member has received the snapshot, and resets its count of attempts. The log
+    /// after the snapshot is kept while the member catches up.
     pub(crate) fn arrived(self) {
         if let Some(receiver) = self.transfers.numbered.lock().get_mut(&self.number) {
             self.transfers.attempts.lock().retain(|(_, member), _| *member != receiver.member);

@@ -14,7 +14,8 @@ use crate::network::protocol::SnapshotHeader;
 #[cfg(test)]
 mod tests;
 
-/// Refuses a snapshot that ends with a later leader's entry: the receiver's openraft would panic.
+/// Fails if a snapshot's last entry is from a later leader than the one that sends it. The
+/// receiver's openraft would panic on such a snapshot.
 pub(crate) fn refuse_later_snapshot(head: &SnapshotHeader) -> io::Result<()> {
     let sender = head.vote.into_raft().leader_id;
     if stored::raft_log_id(head.meta.last).is_some_and(|last| last.leader_id > sender) {

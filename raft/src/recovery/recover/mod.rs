@@ -90,7 +90,8 @@ impl Survivor {
     }
 
     /// Returns the survivor with the most advanced log, as an election would choose. The order of
-    /// `survivors` does not matter, so that every machine chooses the same.
+    /// `survivors` does not matter, so that every machine chooses the same. Fails if none has data,
+    /// their histories differ, one is inactive, or they still form a majority.
     pub fn choose(survivors: &[Self]) -> Result<&Self, Unrecoverable> {
         let best = survivors.iter().filter(|it| !it.voters.is_empty());
         let best = best.max_by_key(|it| (it.term, it.leader, it.last, it.identity.node_id));
@@ -137,8 +138,9 @@ pub enum Unrecoverable {
     HasMajority,
 }
 
-/// Makes the node of `dir` the only member of a new incarnation, at the addresses of `own`.
-/// `follow_up` works as in [`crate::Restore::finish`].
+/// Recovers from a lost majority: applies the whole log in `dir`, even uncommitted entries, and
+/// makes the node a one-member cluster at the addresses of `own`. It can never rejoin its old
+/// peers. `follow_up` works as in [`crate::Restore::finish`].
 pub fn recover(
     mut dir: DataDir,
     own: &Peer,

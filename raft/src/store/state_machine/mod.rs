@@ -98,7 +98,8 @@ pub(crate) fn meta_of(applied: &Applied) -> Result<stored::Meta, Error> {
     })
 }
 
-/// Saves a checkpoint and opens it for reading, with the meta of exactly these rows.
+/// Saves a checkpoint, and opens it as an outgoing snapshot with the matching Raft metadata. A
+/// storage error is also recorded in `fatal`.
 fn open_snapshot(state: &State, fatal: &FatalErrorSlot) -> io::Result<Snapshot> {
     let opened = block_in_place(|| {
         let reader = state.snapshot()?;
@@ -113,7 +114,8 @@ fn open_snapshot(state: &State, fatal: &FatalErrorSlot) -> io::Result<Snapshot> 
     Ok(Snapshot { meta: meta.snapshot_meta(), snapshot })
 }
 
-/// Refuses a snapshot whose head names another position than its rows.
+/// Fails as corrupt unless a received snapshot's Raft metadata names the same last log id as its
+/// data. `rows` is the position stored in the data; `None` fails too.
 fn check_head(meta: &types::SnapshotMeta, rows: Option<&Applied>) -> Result<(), Error> {
     let agrees = match rows {
         Some(rows) => meta_of(rows)?.snapshot_meta().last_log_id == meta.last_log_id,
@@ -145,8 +147,9 @@ impl StateMachine {
         io::Error::other(error)
     }
 
-    /// Applies a chunk up to the first entry that cannot be read, if there is one: what comes
-    /// before it may say more about who wrote it (the level that a later release raised).
+    /// Applies committed entries to the state, and sends the results to their proposers. At an
+    /// undecodable entry it fails, but first applies the earlier ones, which may give a better
+    /// error: that a later release raised the feature level.
     fn apply_chunk(&mut self, chunk: Vec<EntryResponder<TypeConfig>>) -> Result<(), Error> {
         let mut unreadable = None;
         let mut committed = Vec::with_capacity(chunk.len());

@@ -44,7 +44,8 @@ struct Current {
 }
 
 impl PageCheck {
-    /// How many bytes were verified, and the size of the file; `None` if none are left.
+    /// Returns the number of bytes verified so far and the file's size, or `None` if no pages are
+    /// left to verify.
     pub fn progress(&self) -> Option<(u64, u64)> {
         let file = self.file().filter(|file| !file.frontier.lock().is_empty())?;
         Some((file.verified.load(Ordering::Relaxed), file.bytes))
@@ -54,7 +55,8 @@ impl PageCheck {
         self.0.lock().file.upgrade()
     }
 
-    /// Opens a file whose pages are verified as they are read.
+    /// Opens a redb file so that its pages' checksums are verified as they are read. This checker
+    /// then tracks that file, and forgets the previous one.
     pub(crate) fn open(
         &self,
         backend: impl StorageBackend,
@@ -92,8 +94,8 @@ impl PageCheck {
         *self.0.lock() = Current::default();
     }
 
-    /// Replaces an I/O error with the damage that caused it: after a damaged page, redb gives all
-    /// other callers only a generic I/O error.
+    /// Returns a corruption error if a damaged page was found, and otherwise `error`. After a
+    /// damaged page, redb gives all other callers only a generic I/O error.
     pub(crate) fn explain(&self, path: &Path, error: Error) -> Error {
         self.0.lock().damage.clone().map_or(error, |damage| Error::corrupt(path, damage))
     }

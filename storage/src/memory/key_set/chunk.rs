@@ -52,7 +52,8 @@ impl Chunk {
         Self { last: key, kept: ALL, bytes: key.as_slice().to_vec() }
     }
 
-    /// Returns the fields of a chunk that holds this chunk's keys from position `at` on.
+    /// Returns what `from_parts` needs to rebuild the keys from position `at` on: the last key, the
+    /// mask of stored byte positions, and the stored bytes.
     pub(super) fn parts_from(&self, at: usize) -> (&Key, Columns, &[u8]) {
         (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
@@ -76,7 +77,7 @@ impl Chunk {
         self.bytes.capacity()
     }
 
-    /// Bytes that are kept of each key.
+    /// Returns how many bytes the chunk stores per key, after compression.
     fn stride(&self) -> usize {
         if self.kept == ALL { self.last.as_slice().len() } else { self.kept.count_ones() as usize }
     }
@@ -122,7 +123,7 @@ impl Chunk {
         partition_point(self.len(), |at| is_before(compare(at)))
     }
 
-    /// How one of its keys compares with a bound of any width.
+    /// Compares the key at position `at` with `bound`, which may have a different length.
     pub(super) fn compare(&self, at: usize, bound: &Key) -> Ordering {
         if self.kept == ALL { self.line(at).cmp(bound.as_slice()) } else { self.key(at).cmp(bound) }
     }
@@ -165,8 +166,9 @@ impl Chunk {
         }
     }
 
-    /// Splits off the lower half, without spare capacity, and compresses it if that saves a third:
-    /// where keys roughly ascend, it will get no more.
+    /// Removes the lower half of the keys, and returns it as a new chunk. That chunk has no spare
+    /// capacity, and is compressed if that saves a third, because new keys mostly ascend and so
+    /// rarely land in it.
     pub(super) fn split(&mut self) -> Self {
         let (half, stride) = (self.len() / 2, self.stride());
         let last = self.key(half - 1);

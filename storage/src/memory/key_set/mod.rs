@@ -60,7 +60,8 @@ impl KeySet {
         Self { width, chunks: VecDeque::new(), fences: VecDeque::new() }
     }
 
-    /// Returns the keys after `key`, as the parts of chunks.
+    /// Returns the keys after `key`, or all for `None`, in their stored form. Each item is a
+    /// chunk's last key, its mask of stored byte positions, and its bytes.
     pub(crate) fn parts_after(
         &self,
         key: Option<&Key>,
@@ -71,7 +72,7 @@ impl KeySet {
         parts.filter(|(.., bytes)| !bytes.is_empty())
     }
 
-    /// Adds keys that come after all others.
+    /// Appends a chunk, whose keys must be greater than all keys in the set.
     pub(crate) fn push(&mut self, chunk: Chunk) {
         self.fences.push_back(prefix(chunk.last()));
         self.chunks.push_back(chunk);
@@ -81,7 +82,8 @@ impl KeySet {
         self.chunks.back().map_or((0, 0), |last| (self.chunks.len() - 1, last.len()))
     }
 
-    /// Returns the gap after all keys whose ordering against `bound` satisfies `is_before`.
+    /// Finds the position (chunk and offset) just past all keys whose ordering against `bound`
+    /// satisfies `is_before`.
     fn gap(&self, bound: &Key, is_before: impl Fn(Ordering) -> bool) -> Gap {
         let wanted = prefix(bound);
         let chunk_is_before = |at: usize| {
@@ -101,7 +103,7 @@ impl KeySet {
         (at, self.chunks[at].partition_point(bound, &is_before))
     }
 
-    /// Where a key is, or else where it would be.
+    /// Returns `Ok` with the key's position, or `Err` with the position at which to insert it.
     fn find(&self, key: &Key) -> Result<Gap, Gap> {
         let (at, position) = self.gap(key, Ordering::is_lt);
         let has = |chunk: &Chunk| position < chunk.len() && chunk.compare(position, key).is_eq();

@@ -35,7 +35,8 @@ impl ReadView {
         builder.finish()
     }
 
-    /// Effects of one lane whose next attempt is due, longest due first.
+    /// Returns up to `limit` outbox effects of one delivery lane whose next attempt is due at
+    /// `now`, the most overdue first.
     pub fn due_effects(&self, lane: Lane, now: Millis, limit: usize) -> Vec<Arc<Effect>> {
         let first = (lane.number(), Millis::new(i64::MIN), EffectId::new(0));
         let last = (lane.number(), now, EffectId::new(u128::MAX));
@@ -43,7 +44,9 @@ impl ReadView {
         keys.into_iter().filter_map(|(.., id)| self.get::<Effect>(id)).collect()
     }
 
-    /// Mails of one priority, held ones or the others, that are due by `until`; longest due first.
+    /// Returns the ids of up to `limit` queued mails of this priority that are due by `until`, the
+    /// most overdue first. `is_held` selects either the mails that are held back or those that are
+    /// not.
     pub fn due_mails(
         &self,
         priority: Priority,
@@ -56,7 +59,8 @@ impl ReadView {
         self.scan::<MailByPriority>(first, last, limit).into_iter().map(|(.., id)| id).collect()
     }
 
-    /// Whether a lane has effects that are due, or will be.
+    /// Returns whether a delivery lane has any outbox effect with an attempt scheduled, now or
+    /// later.
     pub fn has_effects(&self, lane: Lane) -> bool {
         !self.due_effects(lane, Millis::new(i64::MAX), 1).is_empty()
     }

@@ -10,8 +10,9 @@ use super::page::{EXAMINED_MAX, Page};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Returns journal entries with events from revision `from` on, oldest first. `next` is where
-    /// to continue if the call reached its limit.
+    /// Returns up to `limit` journal entries that have events, from revision `from` on, oldest
+    /// first. The page's `next` is set only if the scan stopped early after `EXAMINED_MAX` entries,
+    /// and is where to continue.
     pub fn events(&self, from: Revision, limit: usize) -> Page<Arc<Journal>, Revision> {
         let mut page = Page { items: Vec::new(), next: None };
         if limit == 0 {

@@ -29,7 +29,8 @@ impl IndexPrefix {
         Self { table: I::TABLE, prefix: Key::of(prefix) }
     }
 
-    /// Returns the prefix, followed by a revision, or by a revision and an id.
+    /// Builds an index key from this prefix followed by `parts`, which is a revision, or a revision
+    /// and an id.
     fn key(&self, parts: &impl KeyPart) -> Key {
         let bytes = [self.prefix.as_slice(), Key::of(parts).as_slice()].concat();
         Key::from_slice(&bytes).expect("Source::of compared the widths")
@@ -48,7 +49,8 @@ impl TicketRange {
 }
 
 impl ReadView {
-    /// Visits the rows under several prefixes in ticket order, each once, until `visit` says stop.
+    /// Merges the index ranges in `sources` by ticket (creation revision), within `tickets` and
+    /// past `after`. Calls `visit` once with each row's cursor, until it returns `false`.
     pub(super) fn merge<I: KeyPart + Copy + Ord>(
         &self,
         sources: &[IndexPrefix],

@@ -30,7 +30,7 @@ const POOLS_MAX: usize = 64;
 pub type OrderCursor = Cursor<OrderId>;
 
 impl OrderCursor {
-    /// The cursor of an order.
+    /// Returns the pagination cursor at this order: its creation revision and its id.
     pub fn of(order: &Order) -> Self {
         Self { ticket: order.ticket.revision, id: order.id }
     }
@@ -77,8 +77,9 @@ impl OrderFilter {
 }
 
 impl ReadView {
-    /// Returns a page of matching orders by ticket, from the narrowest index the filter allows:
-    /// concern, customer, pool, product (through its pools, unless they are many), status, or all.
+    /// Returns a page of the orders that match `filter`, ordered by creation. Scans the narrowest
+    /// index that the filter allows: concern, customer, stock pool, product (through its pools,
+    /// unless they are many), status, or all.
     pub fn orders(
         &self,
         filter: OrderFilter,
@@ -105,8 +106,8 @@ impl ReadView {
         TicketRange { first: Revision::new(first), end }
     }
 
-    /// Returns the lowest ticket from which all later orders were placed at a time that satisfies
-    /// `fits`. Log time never goes back along tickets, so a binary search finds it.
+    /// Returns the lowest creation revision from which on every order's placement time satisfies
+    /// `fits`. Log time never goes back, so a binary search finds it.
     fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
         let newest = self.applied().revision.map_or(0, Revision::get);
         let (mut low, mut high) = (0, newest.saturating_add(1));
@@ -157,8 +158,8 @@ impl ReadView {
         }
     }
 
-    /// The own pools of a product and its variants, and those of all their sales; `None` if there are
-    /// many.
+    /// Returns the stock pools of a product, of its variants, and of all their sales. Returns
+    /// `None` if there are more than `POOLS_MAX`, or a read fails.
     fn pools_of(&self, product: ProductId) -> Option<Vec<PoolId>> {
         let row = self.get::<Product>(product);
         let mut pools = Vec::new();

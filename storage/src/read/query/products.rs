@@ -20,8 +20,8 @@ use crate::read::view::ReadView;
 const NAMES_MAX: usize = 1000;
 
 impl ReadView {
-    /// Returns a page of the products that `keep` accepts, by the entry that created them;
-    /// `offered` leaves discontinued ones out. `name` only narrows the candidates, so `keep` must
+    /// Returns a page of the products that `keep` accepts, ordered by creation. `offered` leaves
+    /// discontinued ones out. The search text `name` only narrows the candidates, so `keep` must
     /// still compare it.
     pub fn products(
         &self,
@@ -63,8 +63,9 @@ impl ReadView {
         builder.finish()
     }
 
-    /// Products with a word that holds the longest word of `text`, by ticket; `None` if there are
-    /// many, or if `text` has no word.
+    /// Looks up the longest word of `text` in the name index, and returns the cursors of the
+    /// products whose names may contain it. Returns `None` if `text` has no word or there are more
+    /// than `NAMES_MAX` matches; the caller must then scan.
     fn by_name(&self, text: &str) -> Option<BTreeSet<Cursor<ProductId>>> {
         let word = words(text).into_iter().max_by_key(String::len)?;
         let part = word.as_bytes().get(..word.len().min(22))?;

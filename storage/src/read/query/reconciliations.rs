@@ -12,7 +12,8 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Reconciliations by day and provider; those of one day, or all.
+    /// Returns a page of payment reconciliations, ordered by day and provider, and only those of
+    /// `day` if it is given.
     pub fn reconciliations(
         &self,
         day: Option<u32>,

@@ -18,13 +18,14 @@ use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Every row of a kind, in key order, until told to stop: for checks, not for requests.
+    /// Calls `visit` with every row of type `R` in key order, until it returns `false`. This scans
+    /// the whole table, so use it for checks and not for requests.
     pub fn each<R: Declared>(&self, mut visit: impl FnMut(&R) -> bool) {
         let all = (Bound::Unbounded, Bound::Unbounded);
         self.ok(self.visit::<R>(all.0, all.1, Direction::Ascending, |row| visit(&row)));
     }
 
-    /// Visits rows between two keys until told to stop.
+    /// Calls `visit` with each row of type `R` between two keys, until it returns `false`.
     pub(super) fn visit<R: Declared>(
         &self,
         low: Bound<Key>,
@@ -76,7 +77,7 @@ impl ReadView {
         builder.finish()
     }
 
-    /// Hands the journal's rows from `first` on to `visit` until it says stop.
+    /// Calls `visit` with each journal row from revision `first` on, until it returns `false`.
     pub(super) fn walk_journal(
         &self,
         first: Revision,

@@ -14,8 +14,8 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Returns the entries of these waitlists, by ticket; only one customer's if `customer` is
-    /// given.
+    /// Returns a page of the waitlist entries for these stock pools, ordered by creation, and only
+    /// those of `customer` if one is given.
     pub fn entries_of_pools(
         &self,
         pools: &[PoolId],
@@ -39,8 +39,8 @@ impl ReadView {
         builder.finish()
     }
 
-    /// Returns a customer's waitlist entries, by the log entry that created them; only those that
-    /// have ended or only others if `ended` says so.
+    /// Returns a page of a customer's waitlist entries, ordered by creation. `ended` selects the
+    /// ended ones (`true`), the others (`false`), or all (`None`).
     pub fn waitlist_entries(
         &self,
         customer: UserId,

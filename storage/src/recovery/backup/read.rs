@@ -31,8 +31,8 @@ pub struct Backup {
 }
 
 impl Backup {
-    /// Reads the head, which needs no key. Refuses a file that is not a backup, or has a later
-    /// format.
+    /// Opens a backup file and reads its header, which needs no key; `cipher` decrypts the rest
+    /// later. Fails if the file is not a backup, or has a newer format.
     pub fn open(path: &Path, cipher: Option<Arc<dyn Cipher>>) -> Result<Self, Error> {
         let file = File::open(path).map_err(|error| Error::io(path, error))?;
         let mut input = Input { path: path.to_owned(), file: BufReader::new(file) };

@@ -137,7 +137,9 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// Lists the files; `None` if `dir` has no folder of this incarnation or a later one.
+    /// Opens the log archive in `dir` for one incarnation of a cluster (its history between
+    /// restores), by listing its files and those of later incarnations. Returns `None` if there is
+    /// no folder for any of them.
     pub fn open(
         dir: &Path,
         cluster_uuid: &str,
@@ -164,8 +166,8 @@ impl Archive {
         Ok(Some(Self { successors: found.into_iter().map(archive).collect(), ..own }))
     }
 
-    /// The later incarnations, oldest first. Each began with a restore or a recovery, so no replay
-    /// leads into them.
+    /// Returns the archives of the cluster's later incarnations, oldest first. Each began with a
+    /// restore or recovery, so a replay of this archive cannot continue into them.
     pub fn successors(&self) -> &[Self] {
         &self.successors
     }
@@ -175,7 +177,8 @@ impl Archive {
         self.folders.iter().filter_map(|files| Some(files.last()?.time)).max()
     }
 
-    /// The first revision from `revision` on that no file has, by their names.
+    /// Returns the first revision at or after `revision` that no archive file covers. Goes by the
+    /// file names, without reading the files.
     pub fn first_missing(&self, mut revision: u64) -> u64 {
         while let Some(file) =
             self.at_or_after(revision).find(|it| it.revisions.contains(&revision))
@@ -191,7 +194,8 @@ impl Archive {
         self.folders.iter().flatten().try_for_each(|file| file.checked().map(drop))
     }
 
-    /// All entries from `revision` on, past gaps and past files that cannot be read.
+    /// Iterates over the archived entries from `revision` on, one batch per file. Skips gaps.
+    /// Yields an error for an unreadable file, and continues after it.
     pub fn batches(&self, mut revision: u64) -> impl Iterator<Item = Result<Batch, Error>> {
         std::iter::from_fn(move || {
             let file = self.at_or_after(revision).min_by_key(|file| file.revisions.start())?;
@@ -202,7 +206,8 @@ impl Archive {
         })
     }
 
-    /// Entries from `revision` on; `None` if no file has it. Fails if every copy is damaged.
+    /// Reads one file that contains `revision`, and returns its entries from there on; `None` if no
+    /// file has it. Fails if every node's copy is unreadable.
     pub fn read(&self, revision: u64) -> Result<Option<Batch>, Error> {
         let mut damage = None;
         for file in self.at_or_after(revision).filter(|file| file.revisions.contains(&revision)) {
@@ -305,7 +310,8 @@ fn history(cluster_uuid: &str, incarnation: u32) -> String {
     format!("{cluster_uuid}.{incarnation}")
 }
 
-/// The incarnation that a folder is of, if it is of this cluster.
+/// Parses the incarnation number from an archive folder's name. Returns `None` if the name is not
+/// that of a folder of this cluster.
 fn incarnation_of(folder: &str, cluster_uuid: &str) -> Option<u32> {
     folder.strip_prefix(cluster_uuid)?.strip_prefix('.')?.split_once('.')?.0.parse().ok()
 }

@@ -89,7 +89,8 @@ impl Default for Batch {
 }
 
 impl Batch {
-    /// Copies about `bytes_max` of the chunks after `cursor`, and advances it.
+    /// Builds a batch from about `bytes_max` of the in-memory indexes' keys after `cursor`, in
+    /// whole chunks, and advances `cursor` past them.
     pub(super) fn of_chunks(
         indexes: &RwLock<LiveIndexes>,
         cursor: &mut Cursor,
@@ -139,7 +140,9 @@ impl BatchFile {
         Self { file, at: 0, checksum: *BUILD, chunk_bytes: 0, change_bytes: 0 }
     }
 
-    /// Durably appends chunks, and the changes up to `cursor`. Later chunks will have the others.
+    /// Durably appends a batch of index chunks for the checkpoint `meta`, with the `changes` to
+    /// keys up to `cursor`. Changes to later keys are left out, because the chunks still to be
+    /// copied will include them.
     pub(super) fn append(
         &mut self,
         Batch(mut out): Batch,

@@ -147,7 +147,8 @@ impl IndexFile {
             .map_err(|error| Error::io(path, error))
     }
 
-    /// Removes both files and pauses, which leaves the disk space to the log and the rows.
+    /// Logs a write error, deletes the current and the unfinished index file, and writes none for
+    /// `PAUSE_CHECKPOINTS` checkpoints. This leaves the disk space to the log and the state.
     fn give_up(&mut self, error: &io::Error) {
         tracing::warn!(%error, "cannot write {INDEX_FILE}; until that works, a start takes longer");
         (self.current, self.next, self.pause) = (None, None, PAUSE_CHECKPOINTS);
