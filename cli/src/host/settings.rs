@@ -72,7 +72,7 @@ pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
 }
 
 impl SettingsFile {
-    /// Collects the settings that differ from their defaults, with the files that they name.
+    /// Collects the settings that were set explicitly, with the files that they name.
     /// `known` supplies the text of a file that is not on disk.
     pub(crate) fn of(
         config: &Config,

@@ -149,7 +149,7 @@
 //!
 //! | Term | Meaning |
 //! |---|---|
-//! | other shop | the seller's existing shop, used for checkout; "external" or "elsewhere" in names |
+//! | other shop, external shop | the seller's existing shop, used for checkout; "external" or "elsewhere" in names |
 //! | bridge | the seller's own program that connects this shop to the other shop |
 //! | payment link | an order in the other shop, at which a buyer pays for an order here |
 //! | counterpart | the other shop's report about a payment link |

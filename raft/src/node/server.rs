@@ -418,7 +418,7 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             Ok(value) => Response::Admin(value),
             Err(failed) => Response::Failed(failed),
         },
-        Request::Propose(_) => unreachable!("commands are taken together, by `take_questions`"),
+        Request::Propose(_) => unreachable!("commands are taken together, by `dispatch_requests`"),
     }
 }
 
