@@ -25,7 +25,7 @@ mod meter;
 mod nodes;
 mod plan;
 mod progress;
-mod provider;
+pub mod provider;
 mod report;
 mod sale;
 mod settings;
