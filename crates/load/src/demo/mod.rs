@@ -12,6 +12,7 @@ mod paying;
 mod plan;
 mod progress;
 mod sale;
+mod status;
 mod verdict;
 
 use std::rc::Rc;

@@ -12,6 +12,7 @@ use indicatif::style::TemplateError;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
 use super::sale::Sale;
+use super::status::SaleStatus;
 
 /// Interval between redraws on a terminal.
 const REDRAW: Duration = Duration::from_millis(100);
@@ -19,15 +20,6 @@ const REDRAW: Duration = Duration::from_millis(100);
 const LINE: Duration = Duration::from_millis(500);
 /// Timeout of one poll.
 const POLL_LIMIT: Duration = Duration::from_millis(400);
-
-/// Stock and leader at one moment.
-#[derive(Default, Clone)]
-struct SaleStatus {
-    sold: u64,
-    held: u64,
-    available: u64,
-    leader: Option<String>,
-}
 
 /// Where the sale is shown.
 pub(super) enum Display {
@@ -129,8 +121,7 @@ pub(super) async fn show(
         let closed = sale.closed_within(pause).await;
         for step in 0..nodes.len() {
             let Some(node) = nodes.get((turn + step) % nodes.len().max(1)) else { continue };
-            if let Some(polled) = poll(&sale.id, node, &token).await {
-                last = polled;
+            if poll(&sale.id, node, &token).await.is_some_and(|report| last.update(report)) {
                 break;
             }
         }
@@ -153,5 +144,5 @@ async fn poll(sale_id: &str, node: &str, token: &str) -> Option<SaleStatus> {
     let stock = client.get(op::get_sale_stock(sale_id).local()).await.ok()?;
     let cluster = client.get(op::get_cluster().local()).await.ok()?;
     let Numbers { sold, held, available, .. } = stock.numbers?;
-    Some(SaleStatus { sold, held, available, leader: cluster.leader })
+    Some(SaleStatus { revision: stock.revision, sold, held, available, leader: cluster.leader })
 }
