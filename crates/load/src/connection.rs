@@ -68,7 +68,8 @@ impl Connection {
         Self::open_with(address, None, limit).await
     }
 
-    /// The same; with `tls`, the node needs a certificate for its IP address.
+    /// Connects to `host:port` within `limit`. With `tls`, the
+    /// node needs a certificate for its IP address.
     pub(crate) async fn open_with(
         address: &str,
         tls: Option<&TlsConnector>,
@@ -124,7 +125,7 @@ impl Connection {
         Ok(self.send(request).await?.0.status)
     }
 
-    /// Throws away what comes, until the connection ends.
+    /// Discards incoming bytes until the connection ends.
     pub(crate) async fn drain(mut self) {
         while self.receive(0).await.is_ok() {}
     }
@@ -186,6 +187,7 @@ fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
 }
 
 /// A POST request whose constant parts are prepared once.
+#[derive(Clone)]
 pub(crate) struct Post {
     head: Vec<u8>,
     body: Vec<u8>,
@@ -193,18 +195,18 @@ pub(crate) struct Post {
 
 impl Post {
     /// The request of an operation.
-    pub(crate) fn of(host: &str, request: impl Into<Call>) -> Self {
+    pub(crate) fn of(request: impl Into<Call>) -> Self {
         let call: Call = request.into();
         Self::new(
-            host,
+            "firstcome",
             &call.target(),
             &String::from_utf8_lossy(call.body.as_deref().unwrap_or_default()),
         )
     }
 
     /// A request whose body is a type of the API.
-    pub(crate) fn json(host: &str, path: &str, body: &impl serde::Serialize) -> Self {
-        Self::new(host, path, &serde_json::json!(body).to_string())
+    pub(crate) fn json(path: &str, body: &impl serde::Serialize) -> Self {
+        Self::new("firstcome", path, &serde_json::json!(body).to_string())
     }
 
     /// Prepares POSTs of `body` to `path`.

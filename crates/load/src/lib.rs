@@ -3,9 +3,10 @@
 //! - `local_cluster`: node processes that end with the command that started them
 //! - `connection`: raw HTTP/1.1 over keep-alive connections, cheap enough that the load generator
 //!   does not compete for the CPU with the nodes it measures
-//! - `retry_client`: retries a request on other nodes until the response is definite
+//! - `nodes`: a connection pool, and retries until the response is definite
+//! - `user`: one user's requests through that pool; `purchase`: the requests of a buyer
 //! - `draw`: a sale that opens with a draw as soon as everybody has entered
-//! - `orders`: the orders of a sale with their money, for the checks after a run
+//! - `audit`: the checks of units, orders, money and state hashes after a run
 //! - `demo`: one sale, a killed leader, and a verdict on units and money
 //! - `rehearse`: a whole drop, with stand-ins for the payment provider and the mail server
 //! - `bench`: purchases per second, and an audit afterwards
@@ -20,10 +21,13 @@ pub mod bench;
 pub mod demo;
 pub mod rehearse;
 
+mod audit;
 mod connection;
 mod draw;
+mod label;
 mod latency;
 pub mod local_cluster;
-mod orders;
+mod nodes;
+mod purchase;
 mod requests;
-mod retry_client;
+mod user;

@@ -1,15 +1,13 @@
-//! The requests that `demo`, `rehearse` and `bench` have in common.
+//! The staff requests that `demo`, `rehearse` and `bench` have in common.
 
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
-use firstcome_api_types::order::{NewLine, NewOrder};
 use firstcome_api_types::product::NewProduct;
 use firstcome_api_types::sale::{DisclosureBody, NewSale};
 use firstcome_api_types::settings::SettingsChange;
-use firstcome_api_types::waitlist::NewWaitlistEntry;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::rfc3339;
 use serde::de::DeserializeOwned;
@@ -106,30 +104,4 @@ pub(super) fn sale(
         limit_by: None,
         access: None,
     })
-}
-
-/// An order for one unit of a sale.
-pub(super) fn order(sale_id: &str) -> NewOrder {
-    let line = NewLine { sale_id: Some(sale_id.to_owned()), product_id: None, quantity: 1 };
-    NewOrder {
-        lines: vec![line],
-        address_id: None,
-        address: None,
-        expected_total: None,
-        address_later: false,
-        reserve: false,
-        access_code: None,
-    }
-}
-
-/// A place in line for one unit.
-pub(super) const fn entry() -> NewWaitlistEntry {
-    NewWaitlistEntry {
-        quantity: 1,
-        address_id: None,
-        address: None,
-        address_later: false,
-        reserve: false,
-        access_code: None,
-    }
 }

@@ -9,11 +9,11 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
-use super::label::{count, label};
 use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE};
 use super::plan::Abuse;
 use super::reads::Reads;
 use crate::connection::{Connection, Post};
+use crate::label::{count, label};
 
 impl Abuse {
     /// Goes on until it is stopped.

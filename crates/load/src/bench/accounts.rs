@@ -16,8 +16,9 @@ use serde_json::json;
 use super::target::Target;
 use super::tokens::TOKEN_SECONDS;
 use crate::connection::Post;
+use crate::nodes::{Nodes, Response};
 use crate::requests;
-use crate::retry_client::{NoResponse, RetryClient};
+use crate::user::User;
 
 /// Enough for large batches.
 const CONNECTIONS: usize = 128;
@@ -32,22 +33,16 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
         "recipient": "Ann Lee", "phone": "010-1234-5678", "country": "KR", "postcode": "04524",
         "region": "Seoul", "city": "Jung-gu", "line1": "110 Sejong-daero", "line2": "3rd floor",
     });
-    let post = Post::json(
-        "firstcome",
-        op::create_bench_account::OPERATION.path,
-        &json!({ "address": address }),
-    );
+    let post = Post::json(op::create_bench_account::OPERATION.path, &json!({ "address": address }));
     let style = ProgressStyle::with_template("accounts {wide_bar} {pos} of {len}")?;
     let bar = ProgressBar::new(count).with_style(style);
     let (begun, accounts) = (Cell::new(0), RefCell::new(Vec::new()));
-    let connection = async |node: usize| {
-        let mut client = RetryClient::new(&target.addresses);
+    let nodes = Nodes::with_failover(&target.addresses);
+    let connection = async |number: usize| {
+        let staff = User { nodes: &nodes, number, token: Some(&admin) };
         while begun.replace(begun.get() + 1) < count {
             let deadline = Instant::now() + ACCOUNT_LIMIT;
-            let account = match client.post(node, &post, &admin, "unused", deadline).await {
-                Ok(response) => response.parse().ok_or_else(|| response.label()),
-                Err(NoResponse(why)) => Err(why.last().cloned().unwrap_or_default()),
-            };
+            let account = staff.post_until(&post, "unused", deadline).await.and_then(Response::ok);
             accounts.borrow_mut().push(account.map_err(|reason| {
                 ExitError::new(Exit::Refused, format!("cannot create an account: {reason}"))
             })?);

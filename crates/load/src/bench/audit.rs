@@ -1,20 +1,18 @@
 //! The audit after the load: every acknowledged order exists once, on every node.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::op;
 use serde_json::{Value, json};
-use tokio::time::sleep;
 
 use super::round::Round;
 use super::target::Target;
+use crate::audit::hashes::Hashes;
+use crate::audit::orders::{Order, PerBuyer};
 use crate::requests;
 
 /// Time for reading orders back. After a long run only a part is checked; the report says how many.
 const READ_BACK_LIMIT: Duration = Duration::from_secs(30);
-/// Time for nodes to catch up after the load.
-const HASH_LIMIT: Duration = Duration::from_secs(20);
 
 /// Stock, orders and hashes after the load.
 pub(super) struct Audit {
@@ -54,7 +52,7 @@ pub(super) async fn run(
     let acknowledged = bought.sum::<u64>() + extra;
     // A request without a definite response may have been executed.
     let lost = rounds.iter().map(|round| round.purchases.lost + round.purchases.unknown()).sum();
-    let hashes_equal = hashes_equal(target).await?;
+    let hashes_equal = Hashes::read(&target.admin(0)?).await?.are_equal();
     let mut violations = Vec::new();
     let taken = sold + held;
     let fewest = if expire { 0 } else { acknowledged };
@@ -88,42 +86,21 @@ async fn read_back(
     deadline: Instant,
 ) -> anyhow::Result<(u64, u64)> {
     let admin = target.admin(0)?;
-    let mut per_buyer: BTreeMap<String, u64> = BTreeMap::new();
+    let mut per_buyer = PerBuyer::default();
     let (mut checked, mut cursor) = (0, None);
     while Instant::now() < deadline {
         let orders = op::list_all_orders().query("sale_id", sale_id).local();
         let page = requests::read(&admin, orders.page(100, cursor)).await?;
         for order in page.data {
             checked += 1;
-            *per_buyer.entry(order.customer_id).or_default() += 1;
+            per_buyer.add(&order.id, &Order::read(&order));
         }
         match page.next_cursor {
             Some(next) => cursor = Some(next),
             None => break,
         }
     }
-    Ok((checked, per_buyer.values().copied().max().unwrap_or(0)))
-}
-
-/// Whether all nodes have the same state hash, once they have caught up.
-pub(super) async fn hashes_equal(target: &Target) -> anyhow::Result<bool> {
-    let admin = target.admin(0)?;
-    let deadline = Instant::now() + HASH_LIMIT;
-    loop {
-        let found = requests::read(&admin, op::get_hash()).await?;
-        let hashes: Vec<_> = found.nodes.into_iter().map(|node| node.hash).collect();
-        let different: BTreeSet<_> = hashes.iter().flatten().collect();
-        if different.len() > 1 {
-            return Ok(false);
-        }
-        if !hashes.is_empty() && hashes.iter().all(Option::is_some) {
-            return Ok(true);
-        }
-        if Instant::now() > deadline {
-            return Ok(false);
-        }
-        sleep(Duration::from_millis(100)).await;
-    }
+    Ok((checked, per_buyer.max_orders))
 }
 
 impl Audit {

@@ -12,7 +12,6 @@ mod accounts;
 mod audit;
 mod catalogue;
 mod draw;
-mod label;
 mod measured;
 mod paying;
 mod phase;
@@ -44,7 +43,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use self::phase::Load;
 use self::target::{ADMIN_LIMIT, Target};
 use self::tokens::Tokens;
-use crate::requests;
+use crate::{purchase, requests};
 
 /// More units than any run can sell.
 const UNITS: u64 = 1_000_000_000;
@@ -82,7 +81,7 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     }
     let order = |sale_id: &String| {
         let address_id = plan.real_buyers.map(|_| AddressId::new(0).to_string());
-        serde_json::json!(NewOrder { address_id, ..requests::order(sale_id) }).to_string()
+        serde_json::json!(NewOrder { address_id, ..purchase::order(sale_id) }).to_string()
     };
     let tls = target.tls().map(|tls| tls.config(true)).transpose()?.map(Arc::new);
     let load = |path: &str| Load {
@@ -165,6 +164,6 @@ async fn buy_the_only_unit(target: &Target, sale_id: &str) -> anyhow::Result<()>
     let address = target.addresses.first().map_or("", String::as_str);
     let buyer =
         Client::as_new_user(address, target.tls(), &target.keys, Role::Customer, ADMIN_LIMIT)?;
-    buyer.retry(op::create_order(&requests::order(sale_id))).await?;
+    buyer.retry(op::create_order(&purchase::order(sale_id))).await?;
     Ok(())
 }

@@ -2,31 +2,23 @@
 
 use std::io;
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{Confirmation, NewPayment};
 
-use super::label::label;
-use crate::connection::{Connection, Post};
+use crate::connection::Connection;
+use crate::label::label;
+use crate::purchase;
 
 /// The label of an order that was paid.
 pub(super) const PAID: &str = "paid";
 
-/// Pays for an order. Returns [`PAID`], or the label of the response that kept it from that.
+/// Pays for an order without retries. Returns [`PAID`], or the label of the response that failed.
 pub(super) async fn pay(
     connection: &mut Connection,
     order: &OrderBody,
     token: &str,
 ) -> io::Result<String> {
-    let choice = NewPayment { provider: "sandbox".to_owned(), token: Some("ok".to_owned()) };
-    let confirmation =
-        Confirmation { amount: order.total.amount, payment_key: None, provider_order_id: None };
-
     let mut request = Vec::new();
-    for (post, wanted) in [
-        (Post::of("firstcome", op::create_payment(&order.id, &choice)), 201),
-        (Post::of("firstcome", op::confirm_payment(&order.payment.id, &confirmation)), 200),
-    ] {
+    for (post, wanted) in purchase::sandbox_payment(order) {
         post.write(&mut request, token, &order.id);
         let response = connection.exchange(&request).await?;
         if response.status != wanted {

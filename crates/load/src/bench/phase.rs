@@ -15,11 +15,11 @@ use tokio::task::JoinSet;
 use tokio::time::{interval, sleep, sleep_until};
 use tokio_rustls::TlsConnector;
 
-use super::label::{count, label};
 use super::measured::Measured;
 use super::paying::pay;
 use super::tokens::Tokens;
 use crate::connection::{Connection, Post};
+use crate::label::{count, label};
 
 /// Responses later than this after the end are counted as lost.
 const TAIL: Duration = Duration::from_secs(10);

@@ -15,13 +15,13 @@ use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, LocalSet};
 use tokio::time::sleep;
 
-use super::label::{count, label};
 use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE};
 use super::plan::Beside;
 use super::reads::Reads;
 use super::target::Target;
 use super::tokens::TOKEN_SECONDS;
 use crate::connection::Connection;
+use crate::label::{count, label};
 
 /// Readers at work; dropping them stops them.
 pub(super) struct Readers {

@@ -7,17 +7,16 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::problem::ProblemBody;
-use tokio::task::JoinSet;
 use tokio::time::sleep_until;
 
 use super::paying::settle;
 use super::sale::{Buyer, Sale};
-use crate::connection::Post;
-use crate::requests;
-use crate::retry_client::{NoResponse, Response, RetryClient};
+use crate::label::count;
+use crate::nodes::Response;
+use crate::purchase;
+use crate::user::new_key;
 
 /// A buyer gives up after this time, which counts as a violation.
 const PATIENCE: Duration = Duration::from_mins(1);
@@ -29,80 +28,57 @@ const AGAIN_EVERY: u64 = 25;
 /// Runs all buyers, `connections` at a time, and waits until they are done.
 pub(super) async fn run_all(sale: Rc<Sale>) {
     let started = Instant::now();
-    let mut clients = JoinSet::new();
-    for _ in 0..sale.connections.min(sale.buyers.len()) {
-        clients.spawn_local(client_loop(Rc::clone(&sale), started));
-    }
-    while let Some(done) = clients.join_next().await {
-        if done.is_err() {
-            sale.tally.borrow_mut().violations.push("a buyer crashed".to_owned());
-        }
-    }
+    sale.run_buyers((0..sale.buyers.len()).map(|at| buy(Rc::clone(&sale), at, started))).await;
     sale.close();
 }
 
-/// Runs one buyer after the other, each at its time of arrival or later.
-async fn client_loop(sale: Rc<Sale>, started: Instant) {
-    let order = sale.order("firstcome");
-    let mut client = RetryClient::new(&sale.nodes);
-    let mut second = RetryClient::new(&sale.nodes);
-    loop {
-        let at = sale.next();
-        let Some(buyer) = sale.buyers.get(at) else { return };
-        let share = u32::try_from(at).unwrap_or(u32::MAX);
-        let all = u32::try_from(sale.buyers.len()).unwrap_or(u32::MAX);
-        let arrival = started + sale.arrivals * share / all.max(1);
-        sleep_until(arrival.into()).await;
-        let deadline = arrival + PATIENCE;
-        let token = &buyer.token;
+/// Runs the buyer with index `at`: waits for their time of arrival, orders, and then settles the
+/// order or gets in line.
+async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
+    let Some(buyer) = sale.buyers.get(at) else { return };
+    let share = u32::try_from(at).unwrap_or(u32::MAX);
+    let all = u32::try_from(sale.buyers.len()).unwrap_or(u32::MAX);
+    let arrival = started + sale.arrivals * share / all.max(1);
+    sleep_until(arrival.into()).await;
+    let deadline = arrival + PATIENCE;
+    let (user, order) = (sale.user(at), purchase::place_order(&sale.id));
+    for attempt in 0_u32.. {
         // A refusal is remembered under its key, so each attempt has its own.
-        for attempt in 0_u32.. {
-            let key = format!("demo-{at}-{attempt}");
-            let asked = if attempt == 0 && at % TWICE_EVERY == TWICE_EVERY / 2 {
-                let (one, other) = tokio::join!(
-                    client.post(at, &order, token, &key, deadline),
-                    second.post(at + 1, &order, token, &key, deadline),
-                );
-                compare(&sale, one, other)
-            } else {
-                client.post(at, &order, token, &key, deadline).await
-            };
-            if let Some(order) = record(&sale, buyer, asked, arrival) {
-                if sale.count_purchase().is_multiple_of(AGAIN_EVERY) {
-                    order_again(&sale, &mut client, at, token, deadline).await;
-                }
-                settle(&sale, &mut client, at, &order, deadline).await;
-                break;
+        let key = new_key();
+        let click = user.post_until(&order, &key, deadline);
+        let asked = if attempt == 0 && at % TWICE_EVERY == TWICE_EVERY / 2 {
+            let second_click = user.on_next_node().post_until(&order, &key, deadline);
+            let (one, other) = tokio::join!(click, second_click);
+            compare(&sale, one, other)
+        } else {
+            click.await
+        };
+        if let Some(order) = record(&sale, buyer, asked, arrival) {
+            if sale.count_purchase().is_multiple_of(AGAIN_EVERY) {
+                order_again(&sale, at, deadline).await;
             }
-            // A unit may have come back before they were in line.
-            if !sale.has_waitlist || wait_in_line(&sale, &mut client, at, attempt, deadline).await {
-                break;
-            }
+            return settle(&sale, at, &order, deadline).await;
+        }
+        // A unit may have come back before they were in line.
+        if !sale.has_waitlist || wait_in_line(&sale, at, deadline).await {
+            return;
         }
     }
 }
 
 /// Gets a buyer in line; `false` if there are units again.
-async fn wait_in_line(
-    sale: &Sale,
-    client: &mut RetryClient,
-    at: usize,
-    attempt: u32,
-    deadline: Instant,
-) -> bool {
-    let post = Post::of("firstcome", op::join_sale_waitlist(&sale.id, &requests::entry()));
-    let key = format!("wait-{at}-{attempt}");
-    let token = sale.buyers.get(at).map_or("", |buyer| &buyer.token);
-    let told = match client.post(at, &post, token, &key, deadline).await {
+async fn wait_in_line(sale: &Sale, at: usize, deadline: Instant) -> bool {
+    let post = purchase::join_line(&sale.id);
+    let told = match sale.user(at).post_until(&post, &new_key(), deadline).await {
         Ok(response) if response.status == 201 => {
             sale.tally.borrow_mut().waited += 1;
             return true;
         }
-        Ok(response) if response.label() == "409 not_sold_out" => return false,
-        Ok(response) => response.label(),
+        Ok(response) if response.label == "409 not_sold_out" => return false,
+        Ok(response) => response.label,
         Err(_) => "no definite response".to_owned(),
     };
-    sale.tally.borrow_mut().violations.push(format!("getting in line got {told}"));
+    sale.violation(format!("getting in line got {told}"));
     true
 }
 
@@ -110,24 +86,23 @@ async fn wait_in_line(
 fn record(
     sale: &Sale,
     buyer: &Buyer,
-    asked: Result<Response, NoResponse>,
+    asked: Result<Response, String>,
     arrival: Instant,
 ) -> Option<OrderBody> {
     let mut tally = sale.tally.borrow_mut();
     let response = match asked {
         Ok(response) => response,
-        Err(NoResponse(reasons)) => {
+        Err(why) => {
             tally.unanswered += 1;
-            let why = reasons.last().map_or("no attempt", String::as_str);
             let complaint = format!("buyer {} had no definite response in 60 s ({why})", buyer.id);
             tally.violations.push(complaint);
             return None;
         }
     };
     for reason in &response.retries {
-        *tally.retries.entry(reason.clone()).or_default() += 1;
+        count(&mut tally.retries, reason);
     }
-    *tally.answers.entry(response.label()).or_default() += 1;
+    count(&mut tally.answers, &response.label);
     let waited = response.answered_at.duration_since(arrival).as_micros();
     tally.latency.saturating_record(u64::try_from(waited).unwrap_or(u64::MAX));
     match response.status {
@@ -155,9 +130,9 @@ fn record(
 /// Two requests with one key are one request: both must get the same response.
 fn compare(
     sale: &Sale,
-    one: Result<Response, NoResponse>,
-    other: Result<Response, NoResponse>,
-) -> Result<Response, NoResponse> {
+    one: Result<Response, String>,
+    other: Result<Response, String>,
+) -> Result<Response, String> {
     let mut tally = sale.tally.borrow_mut();
     tally.clicked_twice += 1;
     let (Ok(first), Ok(second)) = (&one, &other) else { return one };
@@ -167,25 +142,19 @@ fn compare(
         return if is_early(first) { other } else { one };
     }
     let id = |response: &Response| response.parse().map(|order: OrderBody| order.id);
-    if first.label() != second.label() || id(first) != id(second) {
-        let told = format!("{} and {}", first.label(), second.label());
+    if first.label != second.label || id(first) != id(second) {
+        let told = format!("{} and {}", first.label, second.label);
         tally.violations.push(format!("two requests with one key got {told}"));
     }
     one
 }
 
 /// A winner orders a second unit, which the limit of one forbids.
-async fn order_again(
-    sale: &Sale,
-    client: &mut RetryClient,
-    at: usize,
-    token: &str,
-    deadline: Instant,
-) {
-    let key = format!("demo-again-{at}");
-    let asked = client.post(at + 1, &sale.order("firstcome"), token, &key, deadline).await;
+async fn order_again(sale: &Sale, at: usize, deadline: Instant) {
+    let order = purchase::place_order(&sale.id);
+    let asked = sale.user(at).on_next_node().post_until(&order, &new_key(), deadline).await;
     let mut tally = sale.tally.borrow_mut();
-    let told = asked.map_or_else(|_| "no response".to_owned(), |response| response.label());
+    let told = asked.map_or_else(|_| "no response".to_owned(), |response| response.label);
     // An early refusal checks the stock before the buyer's limit.
     let right = ["409 already_holding", "409 limit_reached", "409 sold_out"];
     if !right.contains(&told.as_str()) {

@@ -2,7 +2,6 @@
 //!
 //! A cluster with a test clock spares everybody the wait for the deadlines.
 
-use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -12,14 +11,12 @@ use firstcome_api_types::stock::Numbers;
 use firstcome_api_types::time::Advance;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
-use tokio::task::JoinSet;
 
 use super::paying::settle;
 use super::plan::{ADMIN_LIMIT, Plan};
 use super::sale::Sale;
 use super::say;
 use crate::local_cluster::LocalCluster;
-use crate::retry_client::RetryClient;
 
 /// How long an order may stay unpaid (the setting `pay_within_seconds`).
 const PAY_WITHIN_SECONDS: u64 = 900;
@@ -78,23 +75,9 @@ async fn unpaid(admin: &Client, sale_id: &str) -> anyhow::Result<Vec<OrderBody>>
 /// Has each buyer do with their order what they intend.
 async fn pay_for(sale: &Rc<Sale>, orders: Vec<(usize, OrderBody)>) {
     let deadline = Instant::now() + PAYING_LIMIT;
-    let clients = sale.connections.min(orders.len());
-    let orders = Rc::new(RefCell::new(orders));
-    let mut tasks = JoinSet::new();
-    for _ in 0..clients {
-        let (sale, orders) = (Rc::clone(sale), Rc::clone(&orders));
-        tasks.spawn_local(async move {
-            let mut client = RetryClient::new(&sale.nodes);
-            loop {
-                let next = orders.borrow_mut().pop();
-                let Some((buyer, order)) = next else { return };
-                settle(&sale, &mut client, buyer, &order, deadline).await;
-            }
-        });
-    }
-    while let Some(done) = tasks.join_next().await {
-        if done.is_err() {
-            sale.tally.borrow_mut().violations.push("a buyer crashed".to_owned());
-        }
-    }
+    let tasks = orders.into_iter().map(|(buyer, order)| {
+        let sale = Rc::clone(sale);
+        async move { settle(&sale, buyer, &order, deadline).await }
+    });
+    sale.run_buyers(tasks).await;
 }

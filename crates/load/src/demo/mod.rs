@@ -2,12 +2,10 @@
 //!
 //! `buyers` simulates the customers, `paying` what they do with an order, and `line` what becomes of
 //! units that are not paid for. `sale` records their responses, `progress` shows the sale while it
-//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told;
-//! `money` does that for what they paid.
+//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told.
 
 mod buyers;
 mod line;
-mod money;
 mod paying;
 mod plan;
 mod progress;

@@ -2,121 +2,70 @@
 
 use std::time::Instant;
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_api_types::problem::ProblemBody;
 
 use super::plan::Intent;
 use super::sale::Sale;
 use crate::connection::Post;
-use crate::retry_client::{Response, RetryClient};
+use crate::nodes::Response;
+use crate::purchase;
+use crate::user::{User, new_key};
 
 /// How often a customer may try to pay (the setting `pay_attempts`).
 const ATTEMPTS: u64 = 3;
 
-/// Does with an order what the buyer intends.
-pub(super) async fn settle(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    order: &OrderBody,
-    deadline: Instant,
-) {
-    let settled = match sale.intent(buyer) {
-        Intent::Pay => pay(sale, client, buyer, order, deadline).await,
-        Intent::BeDeclined => be_declined(sale, client, buyer, order, deadline).await,
-        Intent::Abandon => {
-            sale.tally.borrow_mut().abandoned += 1;
-            Ok(())
-        }
+/// Pays for an order, is declined or abandons it, as the buyer intends, and counts the outcome.
+pub(super) async fn settle(sale: &Sale, buyer: usize, order: &OrderBody, deadline: Instant) {
+    let (user, intent) = (sale.user(buyer), sale.intent(buyer));
+    let settled = match intent {
+        Intent::Pay => pay(user, order, deadline).await,
+        Intent::BeDeclined => be_declined(user, order, deadline).await,
+        Intent::Abandon => Ok(()),
     };
-    if let Err(told) = settled {
-        let complaint = format!("paying for {} got {told}", order.id);
-        sale.tally.borrow_mut().violations.push(complaint);
+    let mut tally = sale.tally.borrow_mut();
+    match settled.map(|()| intent) {
+        Ok(Intent::Pay) => {
+            tally.paid.insert(order.id.clone(), order.total.amount);
+        }
+        Ok(Intent::BeDeclined) => tally.declined += 1,
+        Ok(Intent::Abandon) => tally.abandoned += 1,
+        Err(told) => tally.violations.push(format!("paying for {} got {told}", order.id)),
     }
 }
 
-async fn pay(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    order: &OrderBody,
-    deadline: Instant,
-) -> Result<(), String> {
-    choose(sale, client, buyer, order, "ok", deadline).await?;
-    let paid = confirm(sale, client, buyer, order, 1, deadline).await?;
-    if paid.status != 200 {
-        return Err(format!("{}: {}", paid.label(), paid.body));
+/// Pays in the sandbox. Fails with the first unexpected response.
+async fn pay(user: User<'_>, order: &OrderBody, deadline: Instant) -> Result<(), String> {
+    for (post, status) in purchase::sandbox_payment(order) {
+        require_status(&send(user, &post, deadline).await?, status)?;
     }
-    sale.tally.borrow_mut().paid.insert(order.id.clone(), order.total.amount);
     Ok(())
 }
 
-async fn be_declined(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    order: &OrderBody,
-    deadline: Instant,
-) -> Result<(), String> {
-    choose(sale, client, buyer, order, "declined", deadline).await?;
-    for attempt in 1..=ATTEMPTS {
-        let declined = confirm(sale, client, buyer, order, attempt, deadline).await?;
+/// Tries a card that the sandbox declines, until the order fails and releases its units.
+async fn be_declined(user: User<'_>, order: &OrderBody, deadline: Instant) -> Result<(), String> {
+    let choice = purchase::choose_provider(&order.id, "sandbox", Some("declined"));
+    require_status(&send(user, &choice, deadline).await?, 201)?;
+    for _ in 0..ATTEMPTS {
+        let declined = send(user, &purchase::confirm_total(order), deadline).await?;
         if declined.status != 402 {
-            return Err(format!("{}, although the card is declined", declined.label()));
+            return Err(format!("{}, although the card is declined", declined.label));
         }
         let status = declined.parse().and_then(|problem: ProblemBody| problem.order_status);
         if status.as_deref() == Some("payment_failed") {
-            sale.tally.borrow_mut().declined += 1;
             return Ok(());
         }
     }
     Err(format!("{ATTEMPTS} declines, and the order still holds its units"))
 }
 
-/// Chooses the sandbox, where `token` says what will happen.
-async fn choose(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    order: &OrderBody,
-    token: &str,
-    deadline: Instant,
-) -> Result<(), String> {
-    let id = &order.id;
-
-    let body = NewPayment { provider: "sandbox".to_owned(), token: Some(token.to_owned()) };
-    let post = Post::of("firstcome", op::create_payment(id, &body));
-    let chosen = send(sale, client, buyer, &post, &format!("choose-{id}"), deadline).await?;
-    if chosen.status == 201 { Ok(()) } else { Err(format!("{}: {}", chosen.label(), chosen.body)) }
+/// Sends a request under a new idempotency key, with retries until `deadline`.
+async fn send(user: User<'_>, post: &Post, deadline: Instant) -> Result<Response, String> {
+    user.post_until(post, &new_key(), deadline).await.map_err(|_| "no definite response".to_owned())
 }
 
-/// Has the provider take the exact total.
-async fn confirm(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    order: &OrderBody,
-    attempt: u64,
-    deadline: Instant,
-) -> Result<Response, String> {
-    let body =
-        Confirmation { amount: order.total.amount, payment_key: None, provider_order_id: None };
-    let post = Post::of("firstcome", op::confirm_payment(&order.payment.id, &body));
-    let key = format!("pay-{}-{attempt}", order.id);
-    send(sale, client, buyer, &post, &key, deadline).await
-}
-
-async fn send(
-    sale: &Sale,
-    client: &mut RetryClient,
-    buyer: usize,
-    post: &Post,
-    key: &str,
-    deadline: Instant,
-) -> Result<Response, String> {
-    let token = sale.buyers.get(buyer).map_or("", |buyer| &buyer.token);
-    let sent = client.post(buyer, post, token, key, deadline).await;
-    sent.map_err(|_| "no definite response".to_owned())
+/// Fails with the response's label and body unless it has the `wanted` status.
+fn require_status(response: &Response, wanted: u16) -> Result<(), String> {
+    let Response { status, label, body, .. } = response;
+    if *status == wanted { Ok(()) } else { Err(format!("{label}: {body}")) }
 }

@@ -4,19 +4,19 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderSource;
 use firstcome_domain::{Role, UserId};
 use firstcome_terminal::credentials::fresh_user;
 use hdrhistogram::Histogram;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 use super::plan::{Intent, Plan};
-use crate::connection::Post;
 use crate::latency::histogram;
 use crate::local_cluster::LocalCluster;
-use crate::requests;
+use crate::nodes::Nodes;
+use crate::user::User;
 
 /// Longer than a demo lasts, in log time.
 const TOKEN_SECONDS: u64 = 24 * 3600;
@@ -24,7 +24,7 @@ const TOKEN_SECONDS: u64 = 24 * 3600;
 /// A buyer with an access token.
 pub(super) struct Buyer {
     pub(super) id: UserId,
-    pub(super) token: String,
+    token: String,
 }
 
 /// The sale as its buyers see it: what they request and what they are told.
@@ -33,10 +33,9 @@ pub(super) struct Sale {
     pub(super) id: String,
     /// All buyers, in order of arrival.
     pub(super) buyers: Vec<Buyer>,
-    /// `host:port` of every node.
-    pub(super) nodes: Vec<String>,
+    nodes: Nodes,
     /// Buyers served at the same time.
-    pub(super) connections: usize,
+    connections: usize,
     /// Time over which buyers arrive.
     pub(super) arrivals: Duration,
     /// Whether buyers that find it sold out get in line.
@@ -45,7 +44,6 @@ pub(super) struct Sale {
     intents: Vec<Intent>,
     /// Each buyer's place in `buyers`.
     places: HashMap<String, usize>,
-    next: Cell<usize>,
     purchases: watch::Sender<u64>,
     killed: Cell<Option<Instant>>,
     first_after_kill: watch::Sender<Option<Instant>>,
@@ -99,10 +97,9 @@ impl Sale {
             intents: (0..plan.buyers).map(|buyer| plan.intent(buyer)).collect(),
             places: places.collect(),
             buyers,
-            nodes: cluster.addresses(),
+            nodes: Nodes::with_failover(&cluster.addresses()),
             connections: plan.connections,
             arrivals: plan.arrivals(),
-            next: Cell::new(0),
             purchases: watch::Sender::new(0),
             killed: Cell::new(None),
             first_after_kill: watch::Sender::new(None),
@@ -130,7 +127,8 @@ impl Sale {
         self.intents.get(buyer).copied().unwrap_or(Intent::Pay)
     }
 
-    /// Tells a buyer in line of the order that they got, unless they know it. Returns the buyer.
+    /// Records an order that a buyer got from the waitlist, and returns the buyer's index. `None` if
+    /// the order is already recorded, or its customer is unknown.
     pub(super) fn promote(&self, order: &OrderBody) -> Option<usize> {
         let (id, customer) = (order.id.clone(), order.customer_id.clone());
         let buyer = *self.places.get(&customer)?;
@@ -191,11 +189,6 @@ impl Sale {
         tokio::time::timeout(span, closed.wait_for(|closed| *closed)).await.is_ok()
     }
 
-    /// The next buyer's place in the order of arrival.
-    pub(super) fn next(&self) -> usize {
-        self.next.replace(self.next.get() + 1)
-    }
-
     /// Counts one more purchase; how many there are now.
     pub(super) fn count_purchase(&self) -> u64 {
         self.purchases.send_modify(|count| *count += 1);
@@ -210,8 +203,32 @@ impl Sale {
         }
     }
 
-    /// The request for one unit.
-    pub(super) fn order(&self, host: &str) -> Post {
-        Post::of(host, op::create_order(&requests::order(&self.id)))
+    /// The API client of the buyer with this index in `buyers`.
+    pub(super) fn user(&self, number: usize) -> User<'_> {
+        let token = self.buyers.get(number).map(|buyer| buyer.token.as_str());
+        User { nodes: &self.nodes, number, token }
+    }
+
+    /// Records a violation, which fails the demo.
+    pub(super) fn violation(&self, text: String) {
+        self.tally.borrow_mut().violations.push(text);
+    }
+
+    /// Runs the tasks of buyers to their end, `connections` at a time. A panic is a violation.
+    pub(super) async fn run_buyers(
+        &self,
+        mut tasks: impl Iterator<Item = impl Future<Output = ()> + 'static>,
+    ) {
+        let mut running = JoinSet::new();
+        loop {
+            for task in tasks.by_ref().take(self.connections - running.len()) {
+                running.spawn_local(task);
+            }
+            match running.join_next().await {
+                Some(Ok(())) => {}
+                Some(Err(_)) => self.violation("a buyer crashed".to_owned()),
+                None => return,
+            }
+        }
     }
 }

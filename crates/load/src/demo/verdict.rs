@@ -3,41 +3,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::cluster::HashBody;
 use firstcome_api_types::op;
-use firstcome_api_types::stock::Numbers;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{field, table};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::money;
 use super::plan::{ADMIN_LIMIT, CURRENCY, Outage, Plan};
 use super::sale::Sale;
+use crate::audit::hashes::Hashes;
+use crate::audit::money;
+use crate::audit::orders::{self, Order, PerBuyer};
+use crate::audit::stock::Stock;
 use crate::latency::milliseconds;
 use crate::local_cluster::LocalCluster;
-use crate::orders::{self, Order};
 
 /// Time for a restarted node to catch up.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(30);
 /// Pause between two checks of the applied revisions.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 
-/// The sale's units as one node reports them.
-struct NodeStock {
-    name: String,
-    revision: u64,
-    stocked: u64,
-    sold: u64,
-    held: u64,
-    available: u64,
-    hash: Option<String>,
-}
-
 /// The result of the checks.
 pub(super) struct Verdict {
-    nodes: Vec<NodeStock>,
+    nodes: Vec<Stock>,
+    hashes: Hashes,
     facts: Vec<(&'static str, Value)>,
     /// What buyers who already had a unit were told when they ordered another.
     second_orders: BTreeMap<String, u64>,
@@ -55,34 +45,27 @@ pub(super) async fn judge(
     outage: &Outage,
     lasted: Duration,
 ) -> anyhow::Result<Verdict> {
-    let mut clients = Vec::new();
-    for (at, name) in cluster.names().into_iter().enumerate() {
-        clients.push((name, cluster.admin(at, ADMIN_LIMIT)?));
-    }
-    let revision = same_revision(&clients).await?;
-    let mut nodes = Vec::new();
-    for (name, client) in &clients {
-        nodes.push(stock(name, client, &sale.id).await?);
-    }
-    let Some((_, client)) = clients.first() else {
-        return Err(ExitError::new(Exit::Bug, "there are no nodes").into());
-    };
-    hashes(client, revision, &mut nodes).await?;
-    let orders = orders::of_sale(client, &sale.id).await?;
-    Ok(compare(plan, sale, outage, lasted, nodes, &orders))
+    let admins = (0..plan.nodes).map(|at| cluster.admin(at, ADMIN_LIMIT));
+    wait_for_same_revision(&admins.collect::<Result<Vec<_>, _>>()?).await?;
+    let read = op::get_sale_stock(&sale.id).local();
+    let nodes = Stock::of_every_node(cluster, read, ADMIN_LIMIT).await?;
+    let admin = cluster.admin(0, ADMIN_LIMIT)?;
+    let hashes = Hashes::read(&admin).await?;
+    let orders = orders::of_sale(&admin, &sale.id).await?;
+    Ok(compare(plan, sale, outage, lasted, nodes, hashes, &orders))
 }
 
 /// Waits until all nodes have applied the same revision.
-async fn same_revision(clients: &[(String, Client)]) -> anyhow::Result<u64> {
+async fn wait_for_same_revision(clients: &[Client]) -> anyhow::Result<()> {
     let deadline = Instant::now() + CATCH_UP_LIMIT;
     loop {
         let mut seen = BTreeSet::new();
-        for (_, client) in clients {
+        for client in clients {
             let cluster = client.get(op::get_cluster().local()).await;
             seen.insert(cluster.ok().map(|cluster| cluster.revision));
         }
-        if let (1, Some(Some(revision))) = (seen.len(), seen.first()) {
-            return Ok(*revision);
+        if seen.len() == 1 && !seen.contains(&None) {
+            return Ok(());
         }
         if Instant::now() > deadline {
             let message =
@@ -93,58 +76,29 @@ async fn same_revision(clients: &[(String, Client)]) -> anyhow::Result<u64> {
     }
 }
 
-async fn stock(name: &str, client: &Client, sale_id: &str) -> anyhow::Result<NodeStock> {
-    let stock = client.get(op::get_sale_stock(sale_id).local()).await?;
-    let Numbers { stocked, sold, held, available, .. } = stock.numbers.unwrap_or_default();
-    Ok(NodeStock {
-        name: name.to_owned(),
-        revision: stock.revision,
-        stocked,
-        sold,
-        held,
-        available,
-        hash: None,
-    })
-}
-
-/// Fetches the state hash of every node. If the revision has moved on, uses the latest one.
-async fn hashes(client: &Client, revision: u64, nodes: &mut [NodeStock]) -> anyhow::Result<()> {
-    let response = client.send(op::get_hash().query("revision", revision)).await?;
-    let hashes: HashBody = match response.parse_success()? {
-        Some(hashes) => hashes,
-        None => client.get(op::get_hash()).await?,
-    };
-    for found in hashes.nodes {
-        if let Some(node) = nodes.iter_mut().find(|node| node.name == found.name) {
-            node.hash = found.hash;
-        }
-    }
-    Ok(())
-}
-
 /// Compares the state of the nodes with the responses to the buyers.
 fn compare(
     plan: &Plan,
     sale: &Sale,
     outage: &Outage,
     lasted: Duration,
-    nodes: Vec<NodeStock>,
+    nodes: Vec<Stock>,
+    hashes: Hashes,
     orders: &BTreeMap<String, Order>,
 ) -> Verdict {
     let tally = sale.tally.borrow();
     let mut violations = tally.violations.clone();
-    let money = money::count(&tally.paid, orders);
-    violations.extend(money.violations);
-    let paid = tally.paid.len() as u64;
-    let mut per_buyer: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
-    for order in orders.values() {
-        let had = per_buyer.entry(&order.customer).or_default();
-        *had = (had.0 + 1, had.1 + order.units);
+    for (id, order @ Order { status, captures, .. }) in orders {
+        let paid = tally.paid.get(id).copied();
+        if money::mismatch(order, paid.as_slice()).is_some() {
+            let what = paid.map_or_else(|| "nobody paid".to_owned(), |it| format!("{it} was paid"));
+            violations.push(format!("{what} for {id}, which is {status} with {captures:?}"));
+        }
     }
-    let max_orders = per_buyer.values().map(|had| had.0).max().unwrap_or(0);
-    let max_units = per_buyer.values().map(|had| had.1).max().unwrap_or(0);
-    let duplicates: u64 = per_buyer.values().map(|had| had.0 - 1).sum();
-    let missing = tally.acknowledged.keys().filter(|id| !orders.contains_key(*id)).count();
+    let paid = tally.paid.len() as u64;
+    let PerBuyer { max_orders, max_units, duplicates, .. } = PerBuyer::of(orders);
+    let duplicates = duplicates.len();
+    let missing = orders::missing(orders, tally.acknowledged.keys()).count();
     let unknown = orders.keys().filter(|id| !tally.acknowledged.contains_key(*id)).count();
     let mut broken = |is: bool, text: String| {
         if is {
@@ -160,8 +114,7 @@ fn compare(
     broken(max_units > 1, format!("a buyer has {max_units} units; the limit is 1"));
     let in_orders: u64 = orders.values().map(|order| order.units).sum();
     for node in &nodes {
-        let (name, taken) = (&node.name, node.sold + node.held);
-        let sum = taken + node.available;
+        let (name, taken, sum) = (&node.node, node.taken(), node.total());
         broken(
             sum != plan.units,
             format!("{name}: {sum} units in total, but {} were stocked", plan.units),
@@ -175,8 +128,7 @@ fn compare(
         broken(node.held > 0, format!("{name}: {} units are still held", node.held));
         broken(node.sold != paid, format!("{name}: {} units sold, {paid} orders paid", node.sold));
     }
-    let hashes: BTreeSet<_> = nodes.iter().map(|node| node.hash.as_deref()).collect();
-    let equal = hashes.len() == 1 && !hashes.contains(&None);
+    let equal = hashes.are_equal() && nodes.iter().all(|it| hashes.of(&it.node).is_some());
     broken(!equal, "the state hashes of the nodes differ".to_owned());
     broken(plan.kill && outage.leader.is_none(), "the leader was not killed".to_owned());
 
@@ -196,8 +148,8 @@ fn compare(
         ("acknowledged_orders_missing", json!(missing)),
         ("clicked_twice", json!(tally.clicked_twice)),
         ("paid", json!(paid)),
-        ("money_paid_by_buyers", price(money.paid)),
-        ("money_captured", price(money.captured)),
+        ("money_paid_by_buyers", price(tally.paid.values().sum())),
+        ("money_captured", price(orders.values().flat_map(|order| &order.captures).sum())),
         ("seconds", json!((lasted.as_secs_f64() * 1000.0).round() / 1000.0)),
         ("answers_per_second", json!(rate)),
         ("latency_p50_ms", json!(ms(0.5))),
@@ -210,6 +162,7 @@ fn compare(
     ];
     Verdict {
         nodes,
+        hashes,
         facts,
         second_orders: tally.tried_again.clone(),
         answers: tally.answers.clone(),
@@ -233,10 +186,10 @@ impl Verdict {
 
     /// The verdict as JSON.
     pub(super) fn to_json(&self) -> Value {
-        let node = |n: &NodeStock| {
+        let node = |n: &Stock| {
             json!({
-                "name": n.name, "revision": n.revision, "stocked": n.stocked, "sold": n.sold,
-                "held": n.held, "available": n.available, "hash": n.hash,
+                "name": n.node, "revision": n.revision, "stocked": n.stocked, "sold": n.sold,
+                "held": n.held, "available": n.available, "hash": self.hashes.of(&n.node),
             })
         };
         let mut document = json!({
@@ -258,11 +211,11 @@ impl Verdict {
     /// The verdict as text.
     pub(super) fn to_text(&self) -> String {
         let headers = ["NODE", "REVISION", "STOCKED", "SOLD", "HELD", "AVAILABLE", "STATE HASH"];
-        let row = |n: &NodeStock| {
+        let row = |n: &Stock| {
             let counts = [n.revision, n.stocked, n.sold, n.held, n.available];
-            let mut cells = vec![n.name.clone()];
+            let mut cells = vec![n.node.clone()];
             cells.extend(counts.map(|count| count.to_string()));
-            cells.push(n.hash.clone().unwrap_or_else(|| "-".to_owned()));
+            cells.push(self.hashes.of(&n.node).unwrap_or("-").to_owned());
             cells
         };
         let nodes: Vec<_> = self.nodes.iter().map(row).collect();

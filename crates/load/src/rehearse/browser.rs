@@ -12,9 +12,9 @@ use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
 use super::html::{self, Form, attribute};
-use super::nodes::{CONNECTIONS_MAX, Nodes};
 use super::timeline::Waits;
 use crate::connection::Response;
+use crate::nodes::{CONNECTIONS_MAX, Nodes};
 
 /// What a browser sends with each request. Cookies of this host need no TLS.
 const HEADERS: &str = "Host: localhost\r\nAccept-Language: en\r\nAccept-Encoding: zstd\r\n\

@@ -7,7 +7,7 @@ use firstcome_api_types::auth::{
 };
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
+use firstcome_api_types::payment::{Confirmation, PaymentBody};
 use firstcome_api_types::session::{TokensBody, VerificationBody};
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use serde::Serialize;
@@ -15,11 +15,12 @@ use serde::de::IgnoredAny;
 
 use super::buyer::{Checkout, PASSWORD, PHONE, Way};
 use super::crowd::Crowd;
-use super::nodes::{Nodes, Response};
 use super::plan::SignIn;
 use super::timeline::Stage;
 use crate::connection::Post;
-use crate::requests;
+use crate::nodes::{Nodes, Response};
+use crate::purchase;
+use crate::user::{User, new_key};
 
 pub(super) struct ByApi {
     pub(super) crowd: Rc<Crowd>,
@@ -78,34 +79,29 @@ impl Way for ByApi {
     }
 
     async fn order(&mut self) -> Result<Option<String>, String> {
-        let body = requests::order(&self.crowd.sale.id);
-        let response = self.post(Stage::Order, op::create_order::OPERATION.path, &body).await;
-        if response.label() == "409 sold_out" {
+        let response = self.send(Stage::Order, purchase::place_order(&self.crowd.sale.id)).await;
+        if response.label == "409 sold_out" {
             return Ok(None);
         }
         response.ok().map(|order: OrderBody| Some(order.id))
     }
 
     async fn enter(&mut self) -> Result<String, String> {
-        let path = op::join_sale_waitlist(&self.crowd.sale.id, &requests::entry()).target();
-        let entry: WaitlistEntryBody =
-            self.post(Stage::Entry, &path, &requests::entry()).await.ok()?;
+        let post = purchase::join_line(&self.crowd.sale.id);
+        let entry: WaitlistEntryBody = self.send(Stage::Entry, post).await.ok()?;
         entry.draw.map(|_| entry.id).ok_or_else(|| "entered after the opening".to_owned())
     }
 
     async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String> {
         let path = op::get_waitlist_entry(entry_id).target();
-        let (token, retried) =
-            (self.token.as_deref().unwrap_or_default(), self.crowd.retries(Stage::Order));
         let entry: WaitlistEntryBody =
-            self.nodes.get(self.number, &path, token, retried).await.ok()?;
+            self.user().get(&path, self.crowd.retries(Stage::Order)).await.ok()?;
         entry.reason.map_or(Ok(entry.order_id), |why| Err(format!("the entry ended: {why}")))
     }
 
     async fn choose_provider(&mut self, order_id: &str) -> Result<Checkout, String> {
-        let body = NewPayment { provider: self.crowd.plan.preset.key().to_owned(), token: None };
-        let path = op::create_payment(order_id, &body).target();
-        let payment: PaymentBody = self.post(Stage::Checkout, &path, &body).await.ok()?;
+        let post = purchase::choose_provider(order_id, self.crowd.plan.preset.key(), None);
+        let payment: PaymentBody = self.send(Stage::Checkout, post).await.ok()?;
         let form =
             payment.checkout.ok_or("the hold ended before the provider's form could be shown")?;
         let path = op::confirm_payment::OPERATION.request::<()>(&[&payment.id], None).target();
@@ -131,14 +127,18 @@ impl ByApi {
         Ok(session.access_token)
     }
 
-    /// Sends a request, and repeats it with the same key until the response is definite.
+    /// Posts `body` as JSON, with the retries of [`Self::send`].
     async fn post(&self, stage: Stage, path: &str, body: &impl Serialize) -> Response {
-        let mut post = Post::json("firstcome", path, body)
-            .header("Accept-Language", "en")
-            .header("Idempotency-Key", &uuid::Uuid::now_v7().to_string());
-        if let Some(token) = &self.token {
-            post = post.header("Authorization", &format!("Bearer {token}"));
-        }
-        self.nodes.post(self.number, &post, self.crowd.retries(stage)).await
+        self.send(stage, Post::json(path, body)).await
+    }
+
+    /// Repeats a request until the response is definite, and counts the retries under `stage`.
+    async fn send(&self, stage: Stage, post: Post) -> Response {
+        let post = post.header("Accept-Language", "en");
+        self.user().post(&post, &new_key(), self.crowd.retries(stage)).await
+    }
+
+    fn user(&self) -> User<'_> {
+        User { nodes: &self.nodes, number: self.number, token: self.token.as_deref() }
     }
 }

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use firstcome_api_types::stock::{Numbers, StockBody};
 use serde::Serialize;
 
 use super::browser::PageFigures;
@@ -11,7 +10,9 @@ use super::plan::counted;
 use super::provider::ProviderRecords;
 use super::smtp::Inbox;
 use super::timeline::{Stage, Summary};
-use crate::orders::Order;
+use crate::audit::money::{self, Mismatch};
+use crate::audit::orders::{self, Order, PerBuyer};
+use crate::audit::stock::Stock;
 
 /// Everything that is known after a rehearsal.
 #[derive(Clone, Default)]
@@ -35,22 +36,6 @@ pub(super) struct Winner {
     pub(super) order_id: String,
     pub(super) was_told_paid: bool,
     pub(super) was_told_declined: bool,
-}
-
-/// The units of the sale as one node reports them.
-#[derive(Clone, Serialize)]
-pub(super) struct Stock {
-    node: String,
-    sold: u64,
-    held: u64,
-    available: u64,
-}
-
-impl Stock {
-    pub(super) fn read(node: String, stock: &StockBody) -> Self {
-        let Numbers { sold, held, available, .. } = stock.numbers.unwrap_or_default();
-        Self { node, sold, held, available }
-    }
 }
 
 #[derive(Serialize)]
@@ -105,10 +90,10 @@ impl Evidence {
         let units = self.units;
         let paid: u64 = self.orders.values().filter(|it| it.is_paid()).map(|it| it.units).sum();
         // While orders are unpaid, more of them may be paid between two reads.
-        let is_moving = self.orders.values().any(|order| order.status == "payment_pending");
+        let is_moving = self.orders.values().any(Order::is_pending);
         let mut violations = Vec::new();
-        for Stock { node, sold, held, available } in &self.stocks {
-            if sold + held + available != units {
+        for stock @ Stock { node, sold, held, available, .. } in &self.stocks {
+            if stock.total() != units {
                 violations.push(format!(
                     "{node}: {sold} sold, {held} held and {available} available, of {units}"
                 ));
@@ -128,11 +113,10 @@ impl Evidence {
         if winners < answered && (self.orders.len() as u64) < units {
             violations.push(format!("sold out after {} of {units} units", self.orders.len()));
         }
-        let lost = self.winners.iter().filter(|it| !self.orders.contains_key(&it.order_id));
-        violations.extend(some("acknowledged, but missing", lost.map(|it| &it.order_id)));
-        let mut customers = BTreeSet::new();
-        let second = self.orders.iter().filter(|(_, order)| !customers.insert(&order.customer));
-        violations.extend(some("of a buyer who has another", second.map(|(id, _)| id)));
+        let lost = orders::missing(&self.orders, self.winners.iter().map(|it| &it.order_id));
+        violations.extend(some("acknowledged, but missing", lost));
+        let duplicates = PerBuyer::of(&self.orders).duplicates;
+        violations.extend(some("of a buyer who has another", duplicates.iter()));
         violations
     }
 
@@ -150,24 +134,20 @@ impl Evidence {
     fn money(&self) -> Vec<String> {
         let mut charges: BTreeMap<&String, Vec<_>> = BTreeMap::new();
         for charge in &self.books.charges {
-            charges.entry(&charge.order).or_default().push(charge);
+            charges.entry(&charge.order).or_default().push(charge.amount - charge.refunded);
         }
         let mut wrong: BTreeMap<&str, Vec<&String>> = BTreeMap::new();
         for (id, order) in &self.orders {
             let charges = charges.remove(id).unwrap_or_default();
-            let kept: i64 = charges.iter().map(|charge| charge.amount - charge.refunded).sum();
-            let what = match (order.is_paid(), charges.len()) {
-                (_, 2..) => "charged more than once",
-                (true, 0) => "paid, but not charged",
-                (true, _) if kept != order.total => "charged another amount than the total",
-                (true, _) if order.captures != [kept] => {
-                    "with other captures than the provider has"
-                }
-                // An order that is still unpaid may be about to learn of its charge.
-                (false, _) if kept > 0 && order.status != "payment_pending" => {
-                    "charged, but ended unpaid"
-                }
-                _ => continue,
+            let Some(mismatch) = money::mismatch(order, &charges) else { continue };
+            let what = match mismatch {
+                Mismatch::ChargedTwice => "charged more than once",
+                Mismatch::PaidWithoutCharge => "paid, but not charged",
+                Mismatch::WrongAmount => "charged another amount than the total",
+                Mismatch::WrongCaptures => "with other captures than the provider has",
+                // The provider's response or webhook may still be on its way to the shop.
+                Mismatch::ChargedButUnpaid if order.is_pending() => continue,
+                Mismatch::ChargedButUnpaid => "charged, but ended unpaid",
             };
             wrong.entry(what).or_default().push(id);
         }
@@ -248,7 +228,7 @@ mod tests {
                 ..Winner::default()
             }],
             orders: [(ID.to_owned(), order)].into(),
-            stocks: vec![Stock { node: "n1".to_owned(), sold: 1, held: 0, available: 0 }],
+            stocks: vec![Stock { node: "n1".to_owned(), sold: 1, ..Stock::default() }],
             books: ProviderRecords { charges, ..ProviderRecords::default() },
             inboxes: Some(vec![inbox(1), inbox(0)]),
             pages: Some(PageFigures::default()),

@@ -3,7 +3,7 @@
 //! - `plan`: what to run; `settings`: what the nodes are started with
 //! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
 //! - `sale`: the sale, its opening and its draw; `shares`: how many units went to scripts
-//! - `buyer`: one buyer's stages, `by_api` or `by_pages`; `crowd`, `nodes`: what all buyers share
+//! - `buyer`: one buyer's stages, `by_api` or `by_pages`; `crowd`: what all buyers share
 //! - `browser`, `html`, `waiting`: what a browser does with a page
 //! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
 //! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
@@ -22,10 +22,9 @@ mod codes;
 mod crowd;
 mod html;
 mod meter;
-mod nodes;
 mod plan;
 mod progress;
-pub mod provider;
+mod provider;
 mod report;
 mod sale;
 mod settings;
@@ -59,9 +58,8 @@ use self::browser::{Browser, PageFigures, Site};
 use self::buyer::Buyer;
 use self::by_api::ByApi;
 use self::by_pages::ByPages;
-use self::checks::{Evidence, Stock};
+use self::checks::Evidence;
 use self::crowd::Crowd;
-use self::nodes::{CONNECTIONS_MAX, Nodes};
 use self::progress::Progress;
 use self::provider::Provider;
 use self::report::Report;
@@ -69,7 +67,10 @@ use self::sale::Sale;
 use self::settings::NodeSettings;
 use self::smtp::MailServer;
 use super::local_cluster::LocalCluster;
-use super::{draw, orders};
+use crate::audit::orders;
+use crate::audit::stock::Stock;
+use crate::draw;
+use crate::nodes::{self, CONNECTIONS_MAX, Nodes};
 
 /// Timeout of an administrative request.
 const ADMIN_LIMIT: Duration = Duration::from_secs(30);
@@ -239,7 +240,8 @@ async fn through_api(
     Ok(None)
 }
 
-/// The same in browsers. The watchers come first, and stay to the end.
+/// Runs a buyer in a simulated browser for each of `tokens`. The watchers open the sale's page
+/// first, and keep it open to the end.
 async fn through_pages(
     crowd: Rc<Crowd>,
     addresses: Vec<String>,
@@ -283,12 +285,8 @@ async fn judge(
 ) -> anyhow::Result<Report> {
     crowd.provider.settle(SETTLE_LIMIT.min(crowd.plan.patience)).await;
     let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
-    let mut stocks = Vec::new();
-    for (at, node) in cluster.names().into_iter().enumerate() {
-        let read = op::get_sale_stock(&crowd.sale.id).linearizable();
-        let stock = cluster.admin(at, ADMIN_LIMIT)?.get(read).await?;
-        stocks.push(Stock::read(node, &stock));
-    }
+    let read = op::get_sale_stock(&crowd.sale.id).linearizable();
+    let stocks = Stock::of_every_node(cluster, read, ADMIN_LIMIT).await?;
     // The books are read after the orders, so they have the charge of every order that was paid.
     let evidence = Evidence {
         units: crowd.plan.units as u64,

@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use self::opening::Opening;
-use super::audit::hashes_equal;
 use super::measured::Measured;
 use super::phase::{self, Load};
 use super::plan::Plan;
 use super::target::Target;
 use super::tokens::Tokens;
+use crate::audit::hashes::Hashes;
 use crate::local_cluster::LocalCluster;
-use crate::{draw, requests};
+use crate::{draw, purchase, requests};
 
 /// Units in the draw.
 const UNITS: u64 = 500;
@@ -53,8 +53,8 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
     let load = Load {
         addresses: target.through(plan.through).await?,
         tls: None,
-        path: op::join_sale_waitlist(&sale_id, &requests::entry()).target(),
-        bodies: vec![json!(requests::entry()).to_string()],
+        path: op::join_sale_waitlist(&sale_id, &purchase::entry()).target(),
+        bodies: vec![json!(purchase::entry()).to_string()],
         connections: plan.connections,
         warmup: Duration::ZERO,
         measured: ENTERING,
@@ -90,7 +90,7 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
             "{winners} winners and {waiting} in line, of {leaves} entries for {UNITS} units"
         ));
     }
-    if !hashes_equal(&target).await? {
+    if !Hashes::read(&target.admin(0)?).await?.are_equal() {
         violations.push("the state hashes of the nodes differ after the draw".to_owned());
     }
     Ok(Drawn {

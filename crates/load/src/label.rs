@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-/// Counts a response.
-pub(super) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
+/// Adds one to the count of `label`. Allocates only for a new label.
+pub(crate) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
     if let Some(count) = counts.get_mut(label) {
         *count += 1;
     } else {
@@ -12,7 +12,7 @@ pub(super) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
 }
 
 /// `201`, or `409 sold_out`. Searches the body for the code, which is cheaper than parsing it.
-pub(super) fn label(status: u16, body: &[u8]) -> String {
+pub(crate) fn label(status: u16, body: &[u8]) -> String {
     const MARK: &[u8] = b"\"code\":\"";
     if status < 300 {
         return status.to_string();

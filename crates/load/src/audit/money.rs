@@ -1,0 +1,59 @@
+//! Compares an order with an independent record of its charges.
+//!
+//! In `rehearse`, that is the provider's list of transactions. The sandbox keeps none, so `demo`
+//! uses the payments that were confirmed to its buyers.
+
+use super::orders::Order;
+
+/// How an order disagrees with its charges.
+#[derive(Clone, Copy)]
+pub(crate) enum Mismatch {
+    ChargedTwice,
+    PaidWithoutCharge,
+    /// The charge is not the order's total.
+    WrongAmount,
+    /// The captures that the shop has recorded differ from the charges.
+    WrongCaptures,
+    /// The buyer was charged, but the order is not paid.
+    ChargedButUnpaid,
+}
+
+/// Checks that a paid order was charged its total exactly once, and any other order nothing.
+/// `charges` has the amount of each charge less its refunds, in minor units.
+pub(crate) fn mismatch(order: &Order, charges: &[i64]) -> Option<Mismatch> {
+    match (order.is_paid(), charges) {
+        // A second charge is wrong even if it was refunded.
+        (_, [_, _, ..]) => Some(Mismatch::ChargedTwice),
+        (true, []) => Some(Mismatch::PaidWithoutCharge),
+        (true, [kept]) if *kept != order.total => Some(Mismatch::WrongAmount),
+        (true, [_]) | (false, []) => (order.captures != charges).then_some(Mismatch::WrongCaptures),
+        // A charge that came too late for its order must be refunded in full.
+        (false, [kept]) => (*kept > 0).then_some(Mismatch::ChargedButUnpaid),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_one_capture_of_what_the_buyer_paid_is_right() {
+        let violations = |paid: Option<i64>, status: &str, captures: &[i64]| {
+            let order = Order {
+                status: status.to_owned(),
+                total: 10,
+                captures: captures.to_vec(),
+                ..Order::default()
+            };
+            usize::from(mismatch(&order, paid.as_slice()).is_some())
+        };
+        assert_eq!(violations(Some(10), "paid", &[10]), 0);
+        assert_eq!(violations(None, "expired", &[]), 0);
+        for captures in [&[][..], &[9], &[10, 10], &[5, 5]] {
+            assert_eq!(violations(Some(10), "paid", captures), 1, "{captures:?}");
+        }
+        assert_eq!(violations(Some(10), "expired", &[10]), 1);
+        assert_eq!(violations(None, "expired", &[10]), 1);
+        assert_eq!(violations(None, "paid", &[]), 1);
+    }
+}
