@@ -67,6 +67,8 @@ async fn a_slow_toss_confirmation_is_not_a_decline() {
 async fn a_buyer_who_confirmed_in_time_keeps_the_units_until_the_provider_answers() {
     for provider in ["toss", "stripe"] {
         let shop = Shop::start().await;
+        // This tests our deadline only. Toss itself refuses a confirmation after 10 minutes.
+        shop.toss.stop_clock(shop.site.node.log_time().get() / 1000);
         let buyer = shop.authorized(provider).await;
         shop.toss.hold(Operation::Confirm);
         shop.stripe.hold(Operation::Confirm);

@@ -35,6 +35,8 @@ async fn a_slow_provider_gets_many_calls_at_once() {
 #[tokio::test]
 async fn our_own_backlog_costs_no_buyer_their_units() {
     let shop = Shop::start_with(|options| options.toss.limits.concurrency = 2, |it| it).await;
+    // This tests our deadline only. Toss itself refuses a confirmation after 10 minutes.
+    shop.toss.stop_clock(shop.site.node.log_time().get() / 1000);
     let buyers = authorized(&shop, "toss", 6).await;
     shop.toss.hold(Operation::Confirm);
     advance(&shop.site, 13 * 60).await;

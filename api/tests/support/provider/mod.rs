@@ -1,20 +1,19 @@
-//! Stand-ins for payment providers, on loopback. They follow the providers' own documents, never
-//! our adapters, and they fail as a script says.
+//! Runs a stand-in from `firstcome_stand_ins` on loopback, under the control of a test.
 //!
-//! This file is what a test controls: faults, gates, rate limits, the clock and webhooks. `server`
-//! carries requests, and `stripe` and `toss` decide what they do.
+//! This file has the controls: faults, gates, rate limits, the clock and webhooks. `faults` applies
+//! them to each request.
 
-mod server;
-pub(crate) mod stripe;
-pub(crate) mod toss;
+mod faults;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
-use std::time::{Instant, SystemTime};
+use std::time::Instant;
 
-use http::{HeaderMap, Method};
+use firstcome_services::payment::PaymentOptions;
+use firstcome_stand_ins::{Account, Response, serve};
+pub(crate) use firstcome_stand_ins::{Books, Operation, Request, stripe, toss};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -22,19 +21,9 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
+use self::stripe::Stripe;
+use self::toss::Toss;
 use crate::site::{Reply, Site};
-
-/// What a provider is asked to do.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Operation {
-    Create,
-    /// Take the money.
-    Confirm,
-    Look,
-    Void,
-    Refund,
-    List,
-}
 
 /// What goes wrong with one call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,65 +62,6 @@ pub(crate) struct Seen {
     pub(crate) key: Option<String>,
 }
 
-/// A request, taken apart.
-#[derive(Clone, Debug)]
-pub(crate) struct Request {
-    pub(crate) method: Method,
-    pub(crate) path: String,
-    pub(crate) query: String,
-    headers: HeaderMap,
-    pub(crate) body: String,
-}
-
-impl Request {
-    pub(crate) fn header(&self, name: &str) -> Option<&str> {
-        self.headers.get(name).map(|value| value.to_str().unwrap())
-    }
-
-    /// The parts of the path after `/v1/`.
-    pub(crate) fn segments(&self) -> Vec<&str> {
-        self.path.trim_start_matches("/v1/").split('/').collect()
-    }
-}
-
-/// A status and a body.
-pub(crate) type Response = (u16, Value);
-
-/// Errors that every provider has, each in its own shape.
-#[derive(Clone, Copy)]
-pub(crate) enum Error {
-    RateLimit,
-    Internal,
-    /// The first request with this idempotency key is still running.
-    KeyInUse,
-    Other(u16, &'static str),
-}
-
-/// What a provider does, apart from failing.
-pub(crate) trait Books: Send + 'static {
-    /// What a request is about.
-    fn operation(request: &Request) -> Operation;
-    /// What tells two requests with the same idempotency key apart.
-    fn key_scope(request: &Request) -> String;
-    fn error(error: Error) -> Response;
-    /// The headers of a webhook with this body, sent now.
-    fn webhook_headers(&self, body: &str) -> Vec<(&'static str, String)>;
-    /// Sets the time, in seconds since 1970.
-    fn set_time(&mut self, now: i64);
-    /// Refuses a request before it is executed. Such a response is not replayed.
-    fn validate(&self, request: &Request) -> Result<(), Response>;
-    /// The response to a request whose idempotency key was used before.
-    fn replay(request: &Request, first: &(Request, Response)) -> Response;
-    /// Executes a request. `twist` is a fault that changes what happens.
-    fn execute(&mut self, request: &Request, twist: Option<Fault>) -> Response;
-    /// All events so far, oldest first.
-    fn events(&self) -> &[Value];
-    /// The provider in our paths.
-    const NAME: &'static str;
-    /// How long it remembers an idempotency key.
-    const KEY_LIFE_SECONDS: i64;
-}
-
 /// The `nth` call of a kind about a payment, or about any with an empty name.
 type ScriptKey = (String, Operation, usize);
 
@@ -144,8 +74,7 @@ pub(crate) struct Provider<B> {
 }
 
 struct State<B> {
-    books: B,
-    clock: Box<dyn Fn() -> i64 + Send>,
+    account: Account<B>,
     script: BTreeMap<ScriptKey, Fault>,
     /// What happens to every call that the script does not name.
     outage: Option<Fault>,
@@ -155,9 +84,6 @@ struct State<B> {
     rate: Option<f64>,
     /// The tokens that are left of it, and when they were counted.
     buckets: BTreeMap<Operation, (f64, Instant)>,
-    /// The first request with each idempotency key and scope, after the time of its response.
-    replays: BTreeMap<(String, String), (i64, (Request, Response))>,
-    keys_in_use: BTreeSet<(String, String)>,
     seen: Vec<Seen>,
     exchanges: Vec<(Request, Response)>,
     /// Calls that were received and have not been executed yet.
@@ -166,27 +92,61 @@ struct State<B> {
     delivered: usize,
 }
 
-impl<B: Books> State<B> {
-    fn books(&mut self) -> &mut B {
-        self.books.set_time((self.clock)());
-        &mut self.books
+impl Provider<Stripe> {
+    pub(crate) async fn stripe() -> Self {
+        let mut books = Stripe::default();
+        // With short pages, a few payments are enough to test pagination.
+        books.page_size_max = 2;
+        Self::start(books).await
+    }
+
+    /// Settings of a shop that takes payments with this provider.
+    pub(crate) fn options(&self) -> PaymentOptions {
+        let mut options = PaymentOptions::default();
+        let secrets = format!("whsec_next\n{}", stripe::WEBHOOK_SECRET);
+        options.stripe.secret_file = self.secret_file("stripe.key", stripe::SECRET_KEY);
+        stripe::CLIENT_KEY.clone_into(&mut options.stripe.client_key);
+        options.stripe.webhook_secret_file = self.secret_file("webhook.key", &secrets);
+        options.stripe.url = self.url.parse().unwrap();
+        options
+    }
+
+    /// Authorizes a payment, as Stripe.js does once the buyer has entered a card.
+    pub(crate) fn authorize(&self, client_secret: &str) {
+        assert!(self.books(|books| books.authorize(stripe::intent_of(client_secret))));
+    }
+}
+
+impl Provider<Toss> {
+    pub(crate) async fn toss() -> Self {
+        Self::start(Toss::default()).await
+    }
+
+    /// Settings of a shop that takes payments with this provider.
+    pub(crate) fn options(&self) -> PaymentOptions {
+        let mut options = PaymentOptions::default();
+        options.toss.secret_file = self.secret_file("toss.key", toss::SECRET_KEY);
+        toss::CLIENT_KEY.clone_into(&mut options.toss.client_key);
+        options.toss.url = self.url.parse().unwrap();
+        options
+    }
+
+    /// Starts a payment, as Toss's form does once the buyer has entered a card. Returns its key.
+    pub(crate) fn authenticate(&self, order_id: &str, amount: i64) -> String {
+        self.books(|books| books.authenticate(order_id, amount)).expect("a valid order id")
     }
 }
 
 impl<B: Books> Provider<B> {
     pub(crate) async fn start(books: B) -> Self {
-        let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().cast_signed();
         let state = Arc::new(Mutex::new(State {
-            books,
-            clock: Box::new(now),
+            account: Account::new(books),
             script: BTreeMap::new(),
             outage: None,
             counts: BTreeMap::new(),
             gates: BTreeMap::new(),
             rate: None,
             buckets: BTreeMap::new(),
-            replays: BTreeMap::new(),
-            keys_in_use: BTreeSet::new(),
             seen: Vec::new(),
             exchanges: Vec::new(),
             running: 0,
@@ -195,7 +155,9 @@ impl<B: Books> Provider<B> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let mut serving = JoinSet::new();
-        serving.spawn(server::serve(listener, Arc::clone(&state)));
+        let shared = Arc::clone(&state);
+        serving
+            .spawn(serve(listener, move |request| faults::respond(Arc::clone(&shared), request)));
         Self { url, state, _serving: serving, dir: tempfile::tempdir().unwrap() }
     }
 
@@ -211,12 +173,12 @@ impl<B: Books> Provider<B> {
     /// Takes the time from the test clock of a shop.
     pub(crate) fn follow_clock(&self, site: &Site) {
         let node = site.node.clone();
-        self.state.lock().clock = Box::new(move || node.log_time().get() / 1000);
+        self.state.lock().account.set_clock(move || node.log_time().get() / 1000);
     }
 
     /// Stops the clock at this many seconds since 1970.
     pub(crate) fn stop_clock(&self, now: i64) {
-        self.state.lock().clock = Box::new(move || now);
+        self.state.lock().account.set_clock(move || now);
     }
 
     /// Has the `nth` call of a kind fail, from 0.
@@ -269,7 +231,7 @@ impl<B: Books> Provider<B> {
 
     /// Looks into the books, or does something behind the shop's back.
     pub(crate) fn books<R>(&self, work: impl FnOnce(&mut B) -> R) -> R {
-        work(self.state.lock().books())
+        work(self.state.lock().account.books())
     }
 
     /// All calls so far.
@@ -290,7 +252,8 @@ impl<B: Books> Provider<B> {
     /// Takes the events that were not sent as webhooks yet.
     pub(crate) fn take_events(&self) -> Vec<Value> {
         let mut state = self.state.lock();
-        let events = state.books.events()[state.delivered..].to_vec();
+        let delivered = state.delivered;
+        let events = state.account.books().events()[delivered..].to_vec();
         state.delivered += events.len();
         events
     }
@@ -298,7 +261,7 @@ impl<B: Books> Provider<B> {
     /// Sends one event as a webhook.
     pub(crate) async fn send(&self, site: &Site, event: &Value) -> Reply {
         let body = event.to_string();
-        let mut ask = site.post(&format!("/v1/webhooks/{}", B::NAME));
+        let mut ask = site.post(&format!("/v1/webhooks/{}", self.books(|books| books.name())));
         for (name, value) in self.books(|books| books.webhook_headers(&body)) {
             ask = ask.header(name, &value);
         }

@@ -2,20 +2,45 @@
 
 use std::collections::BTreeMap;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 use serde_json::{Value, json};
 
-use super::Toss;
-use crate::provider::{Books, Error, Fault, Operation, Request, Response};
+use super::{CLIENT_KEY, SECRET_KEY, Toss, korean_time};
+use crate::books::{Books, CaptureFault, Error, Operation, Outcome};
+use crate::request::{Request, Response};
+
+const ENDPOINTS: [&str; 5] = [
+    "POST /v1/payments/confirm",
+    "POST /v1/payments/{id}/cancel",
+    "GET /v1/payments/orders/{id}",
+    "GET /v1/payments/{id}",
+    "GET /v1/transactions",
+];
+/// A payment must be confirmed within ten minutes after its authentication.
+const SESSION_SECONDS: i64 = 10 * 60;
+/// The message that tells an unknown payment from an expired one, which has the same error code.
+const UNKNOWN_KEY: &str = "an unknown paymentKey";
 
 fn refused(status: u16, code: &str) -> Response {
     (status, json!({ "code": code, "message": "A sentence in Korean." }))
 }
 
 impl Books for Toss {
-    const NAME: &'static str = "toss";
-    const KEY_LIFE_SECONDS: i64 = 15 * 86_400;
+    fn name(&self) -> &'static str {
+        "toss"
+    }
 
-    fn operation(request: &Request) -> Operation {
+    fn key_life_seconds(&self) -> i64 {
+        15 * 86_400
+    }
+
+    fn endpoint(&self, request: &Request) -> Option<&'static str> {
+        ENDPOINTS.into_iter().find(|endpoint| request.matches(endpoint))
+    }
+
+    fn operation(&self, request: &Request) -> Operation {
         match (request.method.as_str(), &request.segments()[..]) {
             ("GET", ["transactions"]) => Operation::List,
             ("GET", _) => Operation::Look,
@@ -24,11 +49,11 @@ impl Books for Toss {
         }
     }
 
-    fn key_scope(request: &Request) -> String {
+    fn key_scope(&self, request: &Request) -> String {
         request.path.clone()
     }
 
-    fn error(error: Error) -> Response {
+    fn error(&self, error: Error) -> Response {
         match error {
             Error::RateLimit => refused(429, "TOO_MANY_REQUESTS"),
             Error::Internal => refused(500, "FAILED_INTERNAL_SYSTEM_PROCESSING"),
@@ -39,7 +64,7 @@ impl Books for Toss {
 
     /// Events of payments are not signed.
     fn webhook_headers(&self, _: &str) -> Vec<(&'static str, String)> {
-        vec![("tosspayments-webhook-transmission-time", self.timestamp())]
+        vec![("tosspayments-webhook-transmission-time", korean_time(self.now))]
     }
 
     fn set_time(&mut self, now: i64) {
@@ -47,8 +72,8 @@ impl Books for Toss {
     }
 
     fn validate(&self, request: &Request) -> Result<(), Response> {
-        // Base64 of `test_sk_1:`.
-        if request.header("authorization") != Some("Basic dGVzdF9za18xOg==") {
+        let expected = format!("Basic {}", STANDARD.encode(format!("{SECRET_KEY}:")));
+        if request.header("authorization") != Some(&expected) {
             return Err(refused(401, "UNAUTHORIZED_KEY"));
         }
         if request.header("idempotency-key").is_some_and(|key| key.len() > 300) {
@@ -57,18 +82,32 @@ impl Books for Toss {
         Ok(())
     }
 
-    /// The bodies are not compared.
-    fn replay(_: &Request, (_, response): &(Request, Response)) -> Response {
-        response.clone()
+    fn client_mistake(&self, (_, body): &Response) -> Option<String> {
+        match body["code"].as_str()? {
+            "UNAUTHORIZED_KEY" => Some("a wrong secret key".to_owned()),
+            _ if body["message"] == UNKNOWN_KEY => Some(UNKNOWN_KEY.to_owned()),
+            code => code.starts_with("INVALID_").then(|| code.to_owned()),
+        }
     }
 
-    fn execute(&mut self, request: &Request, twist: Option<Fault>) -> Response {
+    fn fingerprint(&self, request: &Request) -> String {
+        request.body.clone()
+    }
+
+    /// Toss does not compare the bodies.
+    fn key_reuse_error(&self) -> Option<Response> {
+        None
+    }
+
+    fn execute(&mut self, request: &Request, fault: Option<CaptureFault>) -> Response {
         let body: Value = serde_json::from_str(&request.body).unwrap_or_default();
         match (request.method.as_str(), &request.segments()[..]) {
-            ("POST", ["payments", "confirm"]) => self.confirm(&body, twist),
+            ("POST", ["payments", "confirm"]) => self.confirm(&body, fault),
             ("POST", ["payments", key, "cancel"]) => self.cancel_by_api(key, &body),
             ("GET", ["payments", "orders", order_id]) => {
-                let found = self.payments.iter().rfind(|(_, it)| it.order_id == *order_id);
+                // A payment key is the order id and a number, and `:` sorts after the digits.
+                let keys = format!("tk_{order_id}_")..format!("tk_{order_id}_:");
+                let found = self.payments.range(keys).rfind(|(_, it)| it.order_id == *order_id);
                 self.show(found.map_or("", |(key, _)| key))
             }
             ("GET", ["payments", key]) => self.show(key),
@@ -79,6 +118,30 @@ impl Books for Toss {
 
     fn events(&self) -> &[Value] {
         &self.events
+    }
+
+    fn drain_webhooks(&mut self) -> Vec<Value> {
+        std::mem::take(&mut self.events)
+    }
+
+    fn enter_card(
+        &mut self,
+        checkout: &CheckoutBody,
+        amount: i64,
+    ) -> Result<(String, Confirmation), String> {
+        let provider_order_id = checkout.provider_order_id.clone();
+        let order_id = provider_order_id.as_ref().filter(|_| checkout.client_key == CLIENT_KEY);
+        let key = order_id.and_then(|order_id| self.authenticate(order_id, amount));
+        let key = key.ok_or("Toss refuses the checkout's client key or order id")?;
+        Ok((key.clone(), Confirmation { amount, payment_key: Some(key), provider_order_id }))
+    }
+
+    fn outcome(&self, id: &str) -> Option<Outcome> {
+        let payment = self.payments.get(id)?;
+        if payment.approved_at.is_none() {
+            return matches!(payment.status, "EXPIRED" | "ABORTED").then_some(Outcome::Declined);
+        }
+        Some(Outcome::Charged { amount: payment.total, refunded: payment.total - payment.balance })
     }
 }
 
@@ -91,11 +154,19 @@ impl Toss {
         }
     }
 
-    fn confirm(&mut self, body: &Value, twist: Option<Fault>) -> Response {
+    fn confirm(&mut self, body: &Value, fault: Option<CaptureFault>) -> Response {
         let key = body["paymentKey"].as_str().unwrap_or_default();
-        let Some(payment) = self.payments.get_mut(key).filter(|it| it.status != "EXPIRED") else {
-            return refused(404, "NOT_FOUND_PAYMENT_SESSION");
+        let no_session = "NOT_FOUND_PAYMENT_SESSION";
+        let Some(payment) = self.payments.get(key) else {
+            return (404, json!({ "code": no_session, "message": UNKNOWN_KEY }));
         };
+        if payment.status == "IN_PROGRESS" && self.now > payment.requested_at + SESSION_SECONDS {
+            self.set_status(key, "EXPIRED");
+        }
+        let payment = self.payment(key);
+        if payment.status == "EXPIRED" {
+            return refused(404, no_session);
+        }
         if payment.order_id != body["orderId"] {
             return refused(400, "INVALID_REQUEST");
         }
@@ -105,11 +176,11 @@ impl Toss {
         if payment.total != body["amount"] {
             return refused(400, "INVALID_REQUEST");
         }
-        if twist == Some(Fault::Decline) {
+        if fault == Some(CaptureFault::Decline) {
             self.set_status(key, "ABORTED");
             return refused(403, "REJECT_CARD_PAYMENT");
         }
-        payment.total += i64::from(twist == Some(Fault::WrongAmount));
+        payment.total += i64::from(fault == Some(CaptureFault::WrongAmount));
         if payment.is_virtual_account {
             let amount = payment.total;
             self.transact(key, "WAITING_FOR_DEPOSIT", amount);
@@ -172,9 +243,13 @@ impl Toss {
             };
             left = &left[at + 1..];
         }
-        let is_within =
-            |it: &&Value| (first..=last).contains(&&it["transactionAt"].as_str().unwrap()[..19]);
-        let limit = query.get("limit").map_or(100, |limit| limit.parse().unwrap());
+        let is_within = |it: &&Value| {
+            let at = it["transactionAt"].as_str().and_then(|at| at.get(..19));
+            at.is_some_and(|at| (first..=last).contains(&at))
+        };
+        let Ok(limit) = query.get("limit").map_or(Ok(100), |limit| limit.parse()) else {
+            return refused(400, "INVALID_REQUEST");
+        };
         (200, left.iter().filter(is_within).take(limit).cloned().collect())
     }
 }

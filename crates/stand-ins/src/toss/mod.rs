@@ -1,5 +1,7 @@
 //! A Toss Payments account, at API version 2022-11-16.
 //!
+//! The buyer authenticates in the browser, and `/v1/payments/confirm` takes the money.
+//!
 //! Toss publishes no specification of its server API. Sources: public copies of its API reference,
 //! error codes and guide to idempotency keys, and the types of npm `@tosspayments/tosspayments-sdk`.
 
@@ -9,63 +11,64 @@ use std::collections::BTreeMap;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
-use firstcome_services::payment::PaymentOptions;
 use serde_json::{Value, json};
 
-use super::Provider;
+/// The key that authenticates calls to the API.
+pub const SECRET_KEY: &str = "test_sk_1";
+/// The key that browsers use.
+pub const CLIENT_KEY: &str = "test_ck_1";
 
+/// A payment that a buyer has authenticated.
 #[derive(Clone, Debug)]
-pub(crate) struct Payment {
-    pub(crate) order_id: String,
-    pub(crate) status: &'static str,
-    pub(crate) total: i64,
-    pub(crate) balance: i64,
+pub struct Payment {
+    /// The `orderId` that the shop chose.
+    pub order_id: String,
+    /// Toss's status, such as `DONE`.
+    pub status: &'static str,
+    /// The amount, in won.
+    pub total: i64,
+    /// The part of the total that has not been canceled.
+    pub balance: i64,
     /// The part of the balance that has no tax.
-    pub(crate) tax_free: i64,
+    pub tax_free: i64,
     /// Whether the buyer pays by a deposit, and not by card.
-    pub(crate) is_virtual_account: bool,
+    pub is_virtual_account: bool,
     /// Not so for escrow and some debit cards.
-    pub(crate) is_partial_cancelable: bool,
-    pub(crate) cancels: Vec<Value>,
+    pub is_partial_cancelable: bool,
+    /// Its cancellations as the API shows them, oldest first.
+    pub cancels: Vec<Value>,
     /// The second in which the API last canceled some of it.
     canceled_at: Option<i64>,
+    requested_at: i64,
     approved_at: Option<String>,
+    last_transaction: Option<String>,
 }
 
+/// The records of a Toss account. Methods for tests panic on an unknown payment key.
 #[derive(Default)]
-pub(crate) struct Toss {
+pub struct Toss {
     /// By payment key.
-    pub(crate) payments: BTreeMap<String, Payment>,
+    pub payments: BTreeMap<String, Payment>,
     /// Oldest first.
-    pub(crate) transactions: Vec<Value>,
+    pub transactions: Vec<Value>,
     events: Vec<Value>,
     now: i64,
 }
 
-impl Provider<Toss> {
-    pub(crate) async fn toss() -> Self {
-        Self::start(Toss::default()).await
-    }
-
-    /// Settings of a shop that takes payments with this provider.
-    pub(crate) fn options(&self) -> PaymentOptions {
-        let mut options = PaymentOptions::default();
-        options.toss.secret_file = self.secret_file("toss.key", "test_sk_1");
-        "test_ck_1".clone_into(&mut options.toss.client_key);
-        options.toss.url = self.url.parse().unwrap();
-        options
-    }
-
-    /// What the page of Toss does once the buyer has typed in their card: gives the payment key.
-    pub(crate) fn authenticate(&self, order_id: &str, amount: i64) -> String {
-        self.books(|books| books.authenticate(order_id, amount))
-    }
+/// Formats seconds since 1970 as Toss does: `2026-11-22T10:00:00+09:00`.
+fn korean_time(seconds: i64) -> String {
+    let shifted = rfc3339::format(Millis::new((seconds + 9 * 3600) * 1000));
+    format!("{}+09:00", &shifted[..19])
 }
 
 impl Toss {
-    fn authenticate(&mut self, order_id: &str, amount: i64) -> String {
+    /// Starts a payment, as Toss's form does once the buyer has entered a card. Returns the payment
+    /// key, or `None` if the order id is invalid.
+    pub fn authenticate(&mut self, order_id: &str, amount: i64) -> Option<String> {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_=".contains(&byte);
-        assert!((6..=64).contains(&order_id.len()) && order_id.bytes().all(is_allowed));
+        if !(6..=64).contains(&order_id.len()) || !order_id.bytes().all(is_allowed) {
+            return None;
+        }
         let key = format!("tk_{order_id}_{}", self.payments.len());
         let payment = Payment {
             order_id: order_id.to_owned(),
@@ -77,26 +80,29 @@ impl Toss {
             is_partial_cancelable: true,
             cancels: Vec::new(),
             canceled_at: None,
+            requested_at: self.now,
             approved_at: None,
+            last_transaction: None,
         };
         self.payments.insert(key.clone(), payment);
-        key
+        Some(key)
     }
 
-    pub(crate) fn payment(&mut self, key: &str) -> &mut Payment {
-        self.payments.get_mut(key).unwrap()
+    /// The payment with this key. Changing it records no transaction and no event.
+    pub fn payment(&mut self, key: &str) -> &mut Payment {
+        self.payments.get_mut(key).expect("a known payment")
     }
 
     /// Takes money without the shop. Gives the payment key.
-    pub(crate) fn charge(&mut self, order_id: &str, amount: i64) -> String {
-        let key = self.authenticate(order_id, amount);
+    pub fn charge(&mut self, order_id: &str, amount: i64) -> String {
+        let key = self.authenticate(order_id, amount).expect("a valid order id");
         self.approve(&key);
         key
     }
 
     /// The card is charged, or the deposit arrives.
-    pub(crate) fn approve(&mut self, key: &str) {
-        let now = self.timestamp();
+    pub fn approve(&mut self, key: &str) {
+        let now = korean_time(self.now);
         let payment = self.payment(key);
         (payment.balance, payment.approved_at) = (payment.total, Some(now));
         let amount = payment.total;
@@ -105,8 +111,8 @@ impl Toss {
 
     /// Gives money back, as the API and the dashboard do. A payment that was canceled in parts stays
     /// `PARTIAL_CANCELED` when its balance reaches 0.
-    pub(crate) fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
-        let (now, transaction) = (self.timestamp(), self.next_transaction());
+    pub fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
+        let (now, transaction) = (korean_time(self.now), self.next_transaction());
         let payment = self.payment(key);
         payment.balance -= amount;
         payment.cancels.push(json!({
@@ -123,36 +129,32 @@ impl Toss {
         format!("TX{}", self.transactions.len())
     }
 
+    /// Records a transaction, and gives the payment its new status.
     fn transact(&mut self, key: &str, status: &'static str, amount: i64) {
+        self.payment(key).last_transaction = Some(self.next_transaction());
         let payment = self.payment_json(key);
         self.transactions.push(json!({
             "mId": "shop", "transactionKey": self.next_transaction(), "paymentKey": key,
             "orderId": payment["orderId"], "method": payment["method"], "customerKey": null,
             "useEscrow": false, "receiptUrl": null, "status": status,
-            "transactionAt": self.timestamp(), "currency": "KRW", "amount": amount,
+            "transactionAt": korean_time(self.now), "currency": "KRW", "amount": amount,
         }));
         self.set_status(key, status);
     }
 
-    pub(crate) fn set_status(&mut self, key: &str, status: &'static str) {
+    /// Changes a payment's status, and publishes the event.
+    pub fn set_status(&mut self, key: &str, status: &'static str) {
         self.payment(key).status = status;
         self.events.push(json!({
             "eventType": "PAYMENT_STATUS_CHANGED", "data": self.payment_json(key),
-            "createdAt": format!("{}.000000", &self.timestamp()[..19]),
+            "createdAt": format!("{}.000000", &korean_time(self.now)[..19]),
         }));
-    }
-
-    /// The time in Korea.
-    fn timestamp(&self) -> String {
-        let shifted = rfc3339::format(Millis::new((self.now + 9 * 3600) * 1000));
-        format!("{}+09:00", &shifted[..19])
     }
 
     fn payment_json(&self, key: &str) -> Value {
         let payment = &self.payments[key];
         let failure = json!({ "code": "REJECT_CARD_PAYMENT", "message": "A sentence in Korean." });
         let account = json!({ "accountNumber": "X123", "bankCode": "20", "refundStatus": "NONE" });
-        let last = self.transactions.iter().rfind(|it| it["paymentKey"] == key);
         // "Virtual account" and "card".
         let method = if payment.is_virtual_account {
             "\u{ac00}\u{c0c1}\u{acc4}\u{c88c}"
@@ -163,10 +165,10 @@ impl Toss {
             "version": "2022-11-16", "mId": "shop", "type": "NORMAL", "paymentKey": key,
             "orderId": payment.order_id, "status": payment.status, "method": method,
             "totalAmount": payment.total, "balanceAmount": payment.balance, "currency": "KRW",
-            "taxFreeAmount": payment.tax_free,
+            "taxFreeAmount": payment.tax_free, "requestedAt": korean_time(payment.requested_at),
             "approvedAt": payment.approved_at, "useEscrow": false,
             "isPartialCancelable": payment.is_partial_cancelable,
-            "lastTransactionKey": last.map(|it| &it["transactionKey"]),
+            "lastTransactionKey": payment.last_transaction,
             "cancels": (!payment.cancels.is_empty()).then_some(&payment.cancels),
             "virtualAccount": payment.is_virtual_account.then_some(account),
             "failure": (payment.status == "ABORTED").then_some(failure),

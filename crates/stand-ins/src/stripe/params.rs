@@ -2,23 +2,26 @@
 
 use serde_json::{Value, json};
 
-use crate::provider::Request;
+use crate::request::Request;
 
-/// The parameters in the query and in the body.
-pub(crate) fn of(request: &Request) -> Value {
+/// The parameters in the query and in the body. Of two that conflict, the later one counts.
+pub fn of(request: &Request) -> Value {
     let mut params = json!({});
     let texts = [&request.query, &request.body];
     for (name, text) in texts.into_iter().flat_map(|it| form_urlencoded::parse(it.as_bytes())) {
         let mut at = &mut params;
-        for part in name.split('[').map(|part| part.trim_end_matches(']')) {
-            at = if part.bytes().all(|byte| byte.is_ascii_digit()) {
-                if at.is_null() {
+        for (depth, part) in name.split('[').map(|part| part.trim_end_matches(']')).enumerate() {
+            at = if depth > 0 && part.bytes().all(|byte| byte.is_ascii_digit()) {
+                if !at.is_array() {
                     *at = json!([]);
                 }
-                let items = at.as_array_mut().unwrap();
+                let items = at.as_array_mut().expect("an array");
                 items.push(Value::Null);
-                items.last_mut().unwrap()
+                items.last_mut().expect("just pushed")
             } else {
+                if !at.is_object() {
+                    *at = json!({});
+                }
                 &mut at[part]
             };
         }

@@ -13,8 +13,13 @@ fn with_nulls(mut object: Value, names: &str) -> Value {
 }
 
 /// The id of another object that belongs to an intent.
-fn sibling(prefix: &str, intent: &str) -> String {
+pub(super) fn sibling(prefix: &str, intent: &str) -> String {
     intent.replacen("pi", prefix, 1)
+}
+
+/// The secret with which a browser pays an intent.
+pub(super) fn client_secret(intent: &str) -> String {
+    format!("{intent}_secret_1")
 }
 
 impl Stripe {
@@ -26,24 +31,12 @@ impl Stripe {
             "pi" => self.intents.contains_key(id).then(|| self.intent_json(id)),
             "ch" => self.intents.get(&intent)?.has_charge.then(|| self.charge_json(&intent)),
             "du" => self.disputes.contains_key(&intent).then(|| self.dispute_json(&intent)),
-            "re" => self.all("refunds").into_iter().find(|refund| refund["id"] == id),
+            "re" => {
+                let nth: usize = rest.rsplit_once('_')?.1.parse().ok()?;
+                (self.refunds.get(nth)?.id == id).then(|| self.refund_json(nth))
+            }
             _ => None,
         }
-    }
-
-    /// All objects of a resource, newest first.
-    pub(super) fn all(&self, resource: &str) -> Vec<Value> {
-        let ids = self.intents.keys();
-        let mut all: Vec<_> = match resource {
-            "payment_intents" => ids.map(|id| self.intent_json(id)).collect(),
-            "charges" => ids.filter_map(|id| self.object(&sibling("ch", id))).collect(),
-            "disputes" => self.disputes.keys().map(|id| self.dispute_json(id)).collect(),
-            "refunds" => (0..self.refunds.len()).map(|nth| self.refund_json(nth)).collect(),
-            _ => self.events.clone(),
-        };
-        all.sort_by_key(|object| object["created"].as_i64());
-        all.reverse();
-        all
     }
 
     pub(super) fn intent_json(&self, id: &str) -> Value {
@@ -58,7 +51,7 @@ impl Stripe {
             "amount": intent.amount, "amount_received": intent.received,
             "amount_capturable": if intent.status == "requires_capture" { intent.amount } else { 0 },
             "currency": params["currency"], "created": intent.created, "livemode": false,
-            "client_secret": format!("{id}_secret_1"), "confirmation_method": "automatic",
+            "client_secret": client_secret(id), "confirmation_method": "automatic",
             "capture_method": params["capture_method"].as_str().unwrap_or("automatic_async"),
             "description": params["description"], "receipt_email": params["receipt_email"],
             "metadata": params.get("metadata").unwrap_or(&json!({})),
@@ -107,7 +100,7 @@ impl Stripe {
     pub(super) fn refund_json(&self, nth: usize) -> Value {
         let refund = &self.refunds[nth];
         let mut object = json!({
-            "id": format!("{}_{nth}", sibling("re", &refund.intent)), "object": "refund",
+            "id": refund.id, "object": "refund",
             "payment_intent": refund.intent, "charge": sibling("ch", &refund.intent),
             "amount": refund.amount, "currency": self.intents[&refund.intent].params["currency"],
             "status": refund.status, "metadata": refund.metadata, "created": refund.created,
@@ -166,20 +159,20 @@ impl Stripe {
         let (name, rest) = path.split_once('.').unwrap_or((path, ""));
         match (object["object"].as_str().unwrap_or_default(), name) {
             ("list", "data") => {
-                let mut items = object["data"].as_array_mut().unwrap().iter_mut();
+                let mut items = object["data"].as_array_mut().into_iter().flatten();
                 return items.try_for_each(|item| self.expand(item, rest));
             }
             ("charge", "refunds") => {
-                let mut refunds = self.all("refunds");
-                refunds.retain(|refund| refund["charge"] == object["id"]);
+                let intent = object["id"].as_str().ok_or(name)?.replacen("ch", "pi", 1);
+                let refunds = self.intents[&intent].refunds.iter().rev();
                 // A list within an object has at most 10 items.
-                object[name] = page(&refunds, 10, "/v1/refunds");
+                object[name] = page(refunds.map(|nth| self.refund_json(*nth)), 10, "/v1/refunds");
             }
             ("payment_intent", "latest_charge")
             | ("charge", "payment_intent")
             | ("refund" | "dispute", "payment_intent" | "charge") => {
                 if let Some(id) = object[name].as_str() {
-                    object[name] = self.object(id).unwrap();
+                    object[name] = self.object(id).ok_or(name)?;
                 }
             }
             _ => return Err(name),
@@ -192,7 +185,7 @@ impl Stripe {
 }
 
 /// The first page of a list.
-pub(super) fn page(all: &[Value], limit: usize, url: &str) -> Value {
-    let data = &all[..limit.min(all.len())];
-    json!({ "object": "list", "url": url, "data": data, "has_more": all.len() > limit })
+pub(super) fn page(mut all: impl Iterator<Item = Value>, limit: usize, url: &str) -> Value {
+    let data: Vec<_> = all.by_ref().take(limit).collect();
+    json!({ "object": "list", "url": url, "data": data, "has_more": all.next().is_some() })
 }

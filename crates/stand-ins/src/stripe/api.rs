@@ -1,11 +1,16 @@
 //! Stripe's endpoints.
 
+use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 use http::Method;
 use serde_json::{Value, json};
 
-use super::objects::page;
-use super::{Intent, Stripe, VERSION, WEBHOOK_SECRET, params, signature};
-use crate::provider::{Books, Error, Fault, Operation, Request, Response};
+use super::objects::{client_secret, page, sibling};
+use super::{
+    CLIENT_KEY, Intent, Listed, ROLLED_KEY, SECRET_KEY, Stripe, VERSION, WEBHOOK_SECRET, intent_of,
+    params, signature,
+};
+use crate::books::{Books, CaptureFault, Error, Operation, Outcome};
+use crate::request::{Request, Response};
 
 const VERSIONS: [&str; 5] =
     ["2026-08-26.dahlia", "2026-09-30.endive", "2026-10-28.endive", "2026-11-18.endive", VERSION];
@@ -15,9 +20,29 @@ const ENDIVE: &str = VERSIONS[1];
 const MINIMUMS: [(&str, i64); 5] =
     [("usd", 50), ("eur", 50), ("jpy", 75), ("krw", 700), ("kwd", 150)];
 const AMOUNT_MAX: i64 = 999_999_999_999;
-/// Rows of a page of the whole account, so that a few payments need several pages.
-const PAGE: usize = 2;
+/// The prefixes of the event types that the manual tells sellers to subscribe to.
+const SUBSCRIBED: [&str; 4] = ["payment_intent.", "charge.refunded", "refund.", "charge.dispute."];
+/// Each endpoint with the parameters that this stand-in knows, besides `expand`. Stripe has more.
+const ENDPOINTS: [(&str, &str); 12] = [
+    (
+        "POST /v1/payment_intents",
+        "amount currency capture_method metadata description receipt_email payment_method_types
+        allowed_payment_method_types automatic_payment_methods statement_descriptor_suffix",
+    ),
+    ("POST /v1/payment_intents/{id}/capture", "amount_to_capture metadata"),
+    ("POST /v1/payment_intents/{id}/cancel", "cancellation_reason"),
+    ("POST /v1/refunds", "payment_intent amount metadata reason"),
+    ("GET /v1/payment_intents", "created limit starting_after"),
+    ("GET /v1/charges", "created limit starting_after payment_intent"),
+    ("GET /v1/refunds", "created limit starting_after payment_intent charge"),
+    ("GET /v1/disputes", "created limit starting_after payment_intent charge"),
+    ("GET /v1/payment_intents/{id}", ""),
+    ("GET /v1/charges/{id}", ""),
+    ("GET /v1/refunds/{id}", ""),
+    ("GET /v1/disputes/{id}", ""),
+];
 
+/// An `invalid_request_error`. `param` names the parameter that caused it.
 fn invalid(status: u16, code: Option<&str>, param: Option<&str>) -> Response {
     let mut error = json!({ "type": "invalid_request_error", "message": "A sentence." });
     for (name, value) in [("code", code), ("param", param)] {
@@ -32,30 +57,25 @@ fn missing() -> Response {
     invalid(404, Some("resource_missing"), None)
 }
 
-/// The parameters of an endpoint that this stand-in knows, apart from `expand`.
-fn known_params(request: &Request) -> Option<&'static str> {
-    Some(match (request.method.as_str(), &request.segments()[..]) {
-        ("POST", ["payment_intents"]) => {
-            "amount currency capture_method metadata description receipt_email
-            allowed_payment_method_types automatic_payment_methods payment_method_types"
-        }
-        ("POST", ["payment_intents", _, "capture"]) => "amount_to_capture",
-        ("POST", ["payment_intents", _, "cancel"]) => "cancellation_reason",
-        ("POST", ["refunds"]) => "payment_intent amount metadata reason",
-        ("GET", ["payment_intents"]) => "created limit starting_after",
-        ("GET", ["charges"]) => "created limit starting_after payment_intent",
-        ("GET", ["refunds" | "disputes"]) => "created limit starting_after payment_intent charge",
-        ("GET", ["events"]) => "created limit starting_after type types",
-        ("GET", ["payment_intents" | "charges" | "refunds" | "disputes", _]) => "",
-        _ => return None,
-    })
+/// The row of [`ENDPOINTS`] that a request matches.
+fn find_endpoint(request: &Request) -> Option<(&'static str, &'static str)> {
+    ENDPOINTS.into_iter().find(|(endpoint, _)| request.matches(endpoint))
 }
 
 impl Books for Stripe {
-    const NAME: &'static str = "stripe";
-    const KEY_LIFE_SECONDS: i64 = 86_400;
+    fn name(&self) -> &'static str {
+        "stripe"
+    }
 
-    fn operation(request: &Request) -> Operation {
+    fn key_life_seconds(&self) -> i64 {
+        86_400
+    }
+
+    fn endpoint(&self, request: &Request) -> Option<&'static str> {
+        find_endpoint(request).map(|(endpoint, _)| endpoint)
+    }
+
+    fn operation(&self, request: &Request) -> Operation {
         let params = params::of(request);
         let is_of_one = params.get("payment_intent").or_else(|| params.get("charge")).is_some();
         match (request.method.as_str(), &request.segments()[..]) {
@@ -69,11 +89,11 @@ impl Books for Stripe {
     }
 
     /// A key belongs to the account, whatever the endpoint.
-    fn key_scope(_: &Request) -> String {
+    fn key_scope(&self, _: &Request) -> String {
         String::new()
     }
 
-    fn error(error: Error) -> Response {
+    fn error(&self, error: Error) -> Response {
         match error {
             Error::RateLimit => invalid(429, Some("rate_limit"), None),
             Error::KeyInUse => invalid(409, Some("idempotency_key_in_use"), None),
@@ -92,7 +112,7 @@ impl Books for Stripe {
 
     fn validate(&self, request: &Request) -> Result<(), Response> {
         let key = request.header("authorization").and_then(|it| it.strip_prefix("Bearer "));
-        if !matches!(key, Some("sk_test_1" | super::ROLLED_KEY)) {
+        if !matches!(key, Some(SECRET_KEY | ROLLED_KEY)) {
             return Err(invalid(401, None, None));
         }
         let version = request.header("stripe-version").unwrap_or(self.default_version);
@@ -100,14 +120,14 @@ impl Books for Stripe {
         if !VERSIONS.contains(&version) || key.len() > 255 {
             return Err(invalid(400, None, None));
         }
-        let known = known_params(request).ok_or_else(|| invalid(404, None, None))?;
+        let (_, known) = find_endpoint(request).ok_or_else(|| invalid(404, None, None))?;
         if self.forbidden.contains(&request.segments()[0]) {
             return Err(invalid(403, None, None));
         }
         let params = params::of(request);
-        for (name, value) in params.as_object().unwrap() {
+        for (name, value) in params.as_object().into_iter().flatten() {
             let refuse = |code| Err(invalid(400, code, Some(name)));
-            let is_deep = |path: &Value| path.as_str().unwrap().split('.').count() > 4;
+            let is_deep = |path: &Value| path.as_str().unwrap_or_default().split('.').count() > 4;
             let is_email = |text: &str| text.contains('@') && !text.contains(' ');
             match (name.as_str(), value) {
                 ("expand", Value::Array(paths)) if paths.iter().any(is_deep) => {
@@ -139,28 +159,42 @@ impl Books for Stripe {
         Ok(())
     }
 
-    fn replay(request: &Request, (first, response): &(Request, Response)) -> Response {
-        if (&request.path, params::of(request)) == (&first.path, params::of(first)) {
-            return response.clone();
+    fn client_mistake(&self, (status, body): &Response) -> Option<String> {
+        let error = &body["error"];
+        match (status, error["code"].as_str(), error["param"].as_str()) {
+            (401, ..) => Some("a wrong secret key".to_owned()),
+            // A refund above the balance, which another refund may just have lowered.
+            (400, None, Some("amount")) => None,
+            (400, code, Some(param)) => Some(format!("{param}: {}", code.unwrap_or("invalid"))),
+            _ => None,
         }
-        let message = "Keys can only be used with the parameters that they were first used with.";
-        (400, json!({ "error": { "type": "idempotency_error", "message": message } }))
     }
 
-    fn execute(&mut self, request: &Request, twist: Option<Fault>) -> Response {
+    fn fingerprint(&self, request: &Request) -> String {
+        let mut params = params::of(request);
+        params.sort_all_objects();
+        format!("{} {params}", request.path)
+    }
+
+    fn key_reuse_error(&self) -> Option<Response> {
+        let message = "Keys can only be used with the parameters that they were first used with.";
+        Some((400, json!({ "error": { "type": "idempotency_error", "message": message } })))
+    }
+
+    fn execute(&mut self, request: &Request, fault: Option<CaptureFault>) -> Response {
         let params = params::of(request);
         let is_post = request.method == Method::POST;
         let result = match request.segments()[..] {
             ["payment_intents"] if is_post => self.create(&params),
             ["refunds"] if is_post => self.refund(&params),
-            [_, id, "capture"] => self.capture(id, &params, twist),
+            [_, id, "capture"] => self.capture(id, &params, fault),
             [_, id, _] => self.cancel(id),
             [_, id] => self.object(id).ok_or_else(missing),
             _ => self.list(request, &params),
         };
         let expanded = result.and_then(|mut object| {
             for path in params["expand"].as_array().into_iter().flatten() {
-                let expanded = self.expand(&mut object, path.as_str().unwrap());
+                let expanded = self.expand(&mut object, path.as_str().unwrap_or_default());
                 expanded.map_err(|_| invalid(400, None, Some("expand")))?;
             }
             Ok(object)
@@ -170,6 +204,38 @@ impl Books for Stripe {
 
     fn events(&self) -> &[Value] {
         &self.events
+    }
+
+    fn drain_webhooks(&mut self) -> Vec<Value> {
+        let is_subscribed = |kind: &str| SUBSCRIBED.iter().any(|prefix| kind.starts_with(prefix));
+        self.events.drain(..).filter(|it| it["type"].as_str().is_some_and(is_subscribed)).collect()
+    }
+
+    fn enter_card(
+        &mut self,
+        checkout: &CheckoutBody,
+        amount: i64,
+    ) -> Result<(String, Confirmation), String> {
+        let secret = checkout.client_secret.as_deref().unwrap_or_default();
+        let id = intent_of(secret);
+        let is_valid = checkout.client_key == CLIENT_KEY && secret == client_secret(id);
+        let intent = self.intents.get(id).filter(|_| is_valid);
+        let intent = intent.ok_or("Stripe refuses the checkout's client key or client secret")?;
+        if intent.params["capture_method"] != "manual" {
+            return Err("without manual capture, Stripe would take the money at once".to_owned());
+        }
+        if !self.authorize(id) {
+            return Err(format!("the payment is {} at Stripe", self.intents[id].status));
+        }
+        Ok((id.to_owned(), Confirmation { amount, payment_key: None, provider_order_id: None }))
+    }
+
+    fn outcome(&self, id: &str) -> Option<Outcome> {
+        let intent = self.intents.get(id)?;
+        match intent.received {
+            0 => intent.is_declined.then_some(Outcome::Declined),
+            amount => Some(Outcome::Charged { amount, refunded: self.refunded(id) }),
+        }
     }
 }
 
@@ -196,8 +262,10 @@ impl Stripe {
             created: self.now,
             has_charge: false,
             is_declined: false,
+            refunds: Vec::new(),
         };
         self.intents.insert(id.clone(), intent);
+        self.add_to_list("payment_intents", id.clone(), &id, self.now);
         Ok(self.changed(&id, "payment_intent.created"))
     }
 
@@ -205,13 +273,13 @@ impl Stripe {
         &mut self,
         id: &str,
         params: &Value,
-        twist: Option<Fault>,
+        fault: Option<CaptureFault>,
     ) -> Result<Value, Response> {
         let intent = self.intents.get_mut(id).ok_or_else(missing)?;
         if intent.status != "requires_capture" {
             return Err(self.unexpected_state(id));
         }
-        if twist == Some(Fault::Decline) {
+        if fault == Some(CaptureFault::Decline) {
             let error = json!({ "type": "card_error", "code": "expired_card", "message": "No." });
             return Err((402, json!({ "error": error })));
         }
@@ -219,13 +287,14 @@ impl Stripe {
         if amount > intent.amount {
             return Err(invalid(400, Some("amount_too_large"), Some("amount_to_capture")));
         }
-        intent.received = amount + i64::from(twist == Some(Fault::WrongAmount));
+        intent.received = amount + i64::from(fault == Some(CaptureFault::WrongAmount));
         intent.status = "succeeded";
         self.publish("charge.captured", &self.charge_json(id));
         Ok(self.changed(id, "payment_intent.succeeded"))
     }
 
-    pub(crate) fn cancel(&mut self, id: &str) -> Result<Value, Response> {
+    /// Cancels an intent whose money has not been taken, as the API and the dashboard do.
+    pub fn cancel(&mut self, id: &str) -> Result<Value, Response> {
         let intent = self.intents.get_mut(id).ok_or_else(missing)?;
         if matches!(intent.status, "succeeded" | "canceled") {
             return Err(self.unexpected_state(id));
@@ -234,13 +303,14 @@ impl Stripe {
         Ok(self.changed(id, "payment_intent.canceled"))
     }
 
+    /// Publishes an event about an intent, and returns the intent.
     fn changed(&mut self, id: &str, event: &str) -> Value {
         let intent = self.intent_json(id);
         self.publish(event, &intent);
         intent
     }
 
-    /// This error comes with the intent.
+    /// The error for a call that the intent's status does not allow. It includes the intent.
     fn unexpected_state(&self, id: &str) -> Response {
         let (status, mut body) = invalid(400, Some("payment_intent_unexpected_state"), None);
         body["error"]["payment_intent"] = self.intent_json(id);
@@ -266,13 +336,15 @@ impl Stripe {
         }
     }
 
+    /// One page of a list, newest first. Only the objects on the page are turned into JSON.
     fn list(&self, request: &Request, params: &Value) -> Result<Value, Response> {
-        let mut all = self.all(request.segments()[0]);
-        for name in ["payment_intent", "charge", "type"] {
-            all.retain(|object| params.get(name).is_none_or(|wanted| object[name] == *wanted));
+        let mut all: Vec<&Listed> =
+            self.lists.get(request.segments()[0]).into_iter().flatten().rev().collect();
+        if let Some(intent) = params.get("payment_intent") {
+            all.retain(|it| *intent == it.intent);
         }
-        if let Some(types) = params["types"].as_array() {
-            all.retain(|event| types.contains(&event["type"]));
+        if let Some(charge) = params.get("charge") {
+            all.retain(|it| *charge == sibling("ch", &it.intent));
         }
         for (comparison, bound) in params["created"].as_object().into_iter().flatten() {
             let holds = match comparison.as_str() {
@@ -282,13 +354,17 @@ impl Stripe {
                 "lte" => i64::le,
                 _ => return Err(invalid(400, Some("parameter_unknown"), Some("created"))),
             };
-            all.retain(|it| holds(&it["created"].as_i64().unwrap(), &bound.as_i64().unwrap()));
+            let not_a_number = || invalid(400, Some("parameter_invalid_integer"), Some("created"));
+            let bound = bound.as_i64().ok_or_else(not_a_number)?;
+            all.retain(|it| holds(&it.created, &bound));
         }
         if let Some(after) = params.get("starting_after") {
-            all.drain(..=all.iter().position(|it| it["id"] == *after).ok_or_else(missing)?);
+            all.drain(..=all.iter().position(|it| *after == it.id).ok_or_else(missing)?);
         }
-        let limit = usize::try_from(params["limit"].as_u64().unwrap_or(10)).unwrap();
-        let is_whole_account = Self::operation(request) == Operation::List;
-        Ok(page(&all, if is_whole_account { limit.min(PAGE) } else { limit }, &request.path))
+        let mut limit = params["limit"].as_u64().and_then(|it| it.try_into().ok()).unwrap_or(10);
+        if self.operation(request) == Operation::List {
+            limit = self.page_size_max.min(limit);
+        }
+        Ok(page(all.iter().filter_map(|it| self.object(&it.id)), limit, &request.path))
     }
 }

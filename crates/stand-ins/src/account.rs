@@ -1,0 +1,96 @@
+//! The clock and the idempotency keys of an account at a provider.
+
+use std::collections::HashMap;
+use std::time::SystemTime;
+
+use http::Method;
+
+use crate::books::{Books, Error};
+use crate::request::{Request, Response};
+
+/// A provider's [`Books`], with a clock and idempotency keys.
+///
+/// To handle a request, call [`Self::begin`], [`Books::execute`] and [`Self::finish`]. The steps
+/// are separate so that the caller can delay or fail a request while its key is in use.
+pub struct Account<B: ?Sized> {
+    clock: Box<dyn Fn() -> i64 + Send>,
+    /// By idempotency key and its scope.
+    keys: HashMap<(String, String), FirstUse>,
+    books: B,
+}
+
+/// The first request with an idempotency key.
+struct FirstUse {
+    fingerprint: String,
+    /// `None` while the request is running.
+    response: Option<StoredResponse>,
+}
+
+struct StoredResponse {
+    expires_at: i64,
+    status: u16,
+    /// JSON as text, which is much smaller than a `Value`. A rehearsal stores up to two a payment.
+    body: Box<str>,
+}
+
+impl<B: Books> Account<B> {
+    /// An account that follows the system clock.
+    pub fn new(books: B) -> Self {
+        let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().cast_signed();
+        Self { clock: Box::new(now), keys: HashMap::new(), books }
+    }
+}
+
+impl<B: Books + ?Sized> Account<B> {
+    /// Replaces the clock, which returns seconds since 1970.
+    pub fn set_clock(&mut self, clock: impl Fn() -> i64 + Send + 'static) {
+        self.clock = Box::new(clock);
+    }
+
+    /// The provider's records, with their time set from the clock.
+    pub fn books(&mut self) -> &mut B {
+        self.books.set_time((self.clock)());
+        &mut self.books
+    }
+
+    /// Validates a request and marks its idempotency key as in use. If the request must not be
+    /// executed, returns the response to send instead: a refusal, or the replay of an earlier one.
+    pub fn begin(&mut self, request: &Request) -> Result<(), Response> {
+        self.books().validate(request)?;
+        let Some(key) = self.key_of(request) else { return Ok(()) };
+        match self.keys.get(&key).map(|first| &first.response) {
+            Some(None) => Err(self.books.error(Error::KeyInUse)),
+            Some(Some(stored)) if (self.clock)() < stored.expires_at => {
+                let refusal = self.books.key_reuse_error().filter(|_| self.reuses_key(request));
+                let body = serde_json::from_str(&stored.body).expect("stored as JSON");
+                Err(refusal.unwrap_or((stored.status, body)))
+            }
+            _ => {
+                let fingerprint = self.books.fingerprint(request);
+                self.keys.insert(key, FirstUse { fingerprint, response: None });
+                Ok(())
+            }
+        }
+    }
+
+    /// Stores the response, even an error, to replay it for the request's idempotency key.
+    pub fn finish(&mut self, request: &Request, (status, body): &Response) {
+        let expires_at = (self.clock)() + self.books.key_life_seconds();
+        if let Some(first) = self.key_of(request).and_then(|key| self.keys.get_mut(&key)) {
+            let body = body.to_string().into();
+            first.response = Some(StoredResponse { expires_at, status: *status, body });
+        }
+    }
+
+    /// Whether the request's idempotency key was first used for a different request.
+    pub fn reuses_key(&self, request: &Request) -> bool {
+        let first = self.key_of(request).and_then(|key| self.keys.get(&key));
+        first.is_some_and(|first| first.fingerprint != self.books.fingerprint(request))
+    }
+
+    /// The idempotency key of a POST request, and its scope.
+    fn key_of(&self, request: &Request) -> Option<(String, String)> {
+        let key = request.header("idempotency-key").filter(|_| request.method == Method::POST)?;
+        Some((key.to_owned(), self.books.key_scope(request)))
+    }
+}

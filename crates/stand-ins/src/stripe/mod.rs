@@ -1,0 +1,235 @@
+//! A Stripe account: its objects, and what buyers, banks and the dashboard do to them.
+//!
+//! It takes cards with manual capture: the shop creates a `PaymentIntent`, the buyer's bank sets
+//! the money aside, and the shop captures it.
+//!
+//! Sources: Stripe's guides to idempotency, rate limits and refunds, and the types and changelog of
+//! npm `stripe` 23.4.0. `api/tests/tools/stripe_types.rs` checks this stand-in against those types.
+
+mod api;
+mod objects;
+pub mod params;
+
+use std::collections::BTreeMap;
+
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use serde_json::{Value, json};
+use sha2::Sha256;
+
+use self::objects::sibling;
+
+/// The key that authenticates calls to the API.
+pub const SECRET_KEY: &str = "sk_test_1";
+/// The publishable key, which browsers use.
+pub const CLIENT_KEY: &str = "pk_test_1";
+/// What webhooks are signed with.
+pub const WEBHOOK_SECRET: &str = "whsec_1";
+/// A second key of the same account. While a key is rolled, both work.
+pub const ROLLED_KEY: &str = "sk_test_2";
+/// The newest API version, which is the default of a new account.
+pub const VERSION: &str = "2026-12-16.endive";
+
+/// A `PaymentIntent`, and its charge once it has one.
+#[derive(Clone, Debug)]
+pub struct Intent {
+    /// Stripe's status, such as `requires_capture`.
+    pub status: &'static str,
+    /// The captured amount, in minor units.
+    pub received: i64,
+    /// `metadata[payment_id]`.
+    pub payment: String,
+    /// What it was created with.
+    pub params: Value,
+    amount: i64,
+    created: i64,
+    has_charge: bool,
+    is_declined: bool,
+    /// The positions of its refunds in [`Stripe::refunds`].
+    refunds: Vec<usize>,
+}
+
+/// A refund of all or part of a charge.
+#[derive(Clone, Debug)]
+pub struct Refund {
+    /// The id of the intent.
+    pub intent: String,
+    /// In minor units.
+    pub amount: i64,
+    /// Stripe's status, such as `pending`.
+    pub status: &'static str,
+    id: String,
+    metadata: Value,
+    created: i64,
+}
+
+#[derive(Clone, Debug)]
+struct Dispute {
+    status: &'static str,
+    created: i64,
+}
+
+/// The fields of an object by which lists are filtered.
+struct Listed {
+    id: String,
+    intent: String,
+    created: i64,
+}
+
+/// The records and settings of a Stripe account. Methods for tests panic on an unknown id.
+pub struct Stripe {
+    /// By id.
+    pub intents: BTreeMap<String, Intent>,
+    /// Oldest first.
+    pub refunds: Vec<Refund>,
+    /// By the id of the intent.
+    disputes: BTreeMap<String, Dispute>,
+    /// The objects of each resource, such as `refunds`, oldest first.
+    lists: BTreeMap<&'static str, Vec<Listed>>,
+    events: Vec<Value>,
+    /// All events so far, including drained ones.
+    event_count: usize,
+    /// The most objects on a page that lists the whole account.
+    pub page_size_max: usize,
+    /// The status that a new refund has.
+    pub refund_status: &'static str,
+    /// Pending refunds wait for the account to be topped up.
+    pub lacks_balance: bool,
+    /// The `case_type` of disputes.
+    pub case_type: &'static str,
+    /// The resources that the key has no permission for, such as `refunds`.
+    pub forbidden: Vec<&'static str>,
+    /// The version of requests without `Stripe-Version`.
+    pub default_version: &'static str,
+    now: i64,
+}
+
+impl Default for Stripe {
+    fn default() -> Self {
+        Self {
+            intents: BTreeMap::new(),
+            refunds: Vec::new(),
+            disputes: BTreeMap::new(),
+            lists: BTreeMap::new(),
+            events: Vec::new(),
+            event_count: 0,
+            page_size_max: 100,
+            refund_status: "succeeded",
+            lacks_balance: false,
+            case_type: "chargeback",
+            forbidden: Vec::new(),
+            default_version: VERSION,
+            now: 0,
+        }
+    }
+}
+
+/// The id of the intent that a client secret belongs to; empty if the secret is malformed.
+pub fn intent_of(client_secret: &str) -> &str {
+    client_secret.split_once("_secret_").unwrap_or_default().0
+}
+
+/// The `Stripe-Signature` of a webhook.
+pub fn signature(seconds: i64, body: &str, secret: &str) -> String {
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).expect("any length");
+    mac.update(format!("{seconds}.{body}").as_bytes());
+    format!("t={seconds},v1={}", hex::encode(mac.finalize().into_bytes()))
+}
+
+impl Stripe {
+    /// The bank sets the money aside. Returns whether the intent was waiting for that.
+    pub fn authorize(&mut self, id: &str) -> bool {
+        let intent = self.intents.get_mut(id).expect("a known intent");
+        if intent.status != "requires_payment_method" {
+            return false;
+        }
+        assert_eq!(intent.params["capture_method"], "manual", "else the money is taken here");
+        (intent.status, intent.has_charge, intent.is_declined) = ("requires_capture", true, false);
+        let created = intent.created;
+        self.add_to_list("charges", sibling("ch", id), id, created);
+        self.publish("charge.succeeded", &self.charge_json(id));
+        self.publish("payment_intent.amount_capturable_updated", &self.intent_json(id));
+        true
+    }
+
+    /// The bank declines the card in Stripe's form.
+    pub fn decline(&mut self, id: &str) {
+        self.intents.get_mut(id).expect("a known intent").is_declined = true;
+        self.publish("payment_intent.payment_failed", &self.intent_json(id));
+    }
+
+    /// The sum of an intent's pending and successful refunds: its charge's `amount_refunded`.
+    pub fn refunded(&self, id: &str) -> i64 {
+        let refunds = self.intents[id].refunds.iter().map(|nth| &self.refunds[*nth]);
+        refunds.filter(|it| !matches!(it.status, "failed" | "canceled")).map(|it| it.amount).sum()
+    }
+
+    /// Somebody refunds in the dashboard.
+    pub fn refund_in_dashboard(&mut self, id: &str, amount: i64) {
+        self.add_refund(id, amount, json!({}));
+    }
+
+    fn add_refund(&mut self, id: &str, amount: i64, metadata: Value) -> Value {
+        let (intent, status) = (id.to_owned(), self.refund_status);
+        let (nth, created) = (self.refunds.len(), self.now);
+        let refund_id = format!("{}_{nth}", sibling("re", id));
+        self.add_to_list("refunds", refund_id.clone(), id, created);
+        self.intents.get_mut(id).expect("a known intent").refunds.push(nth);
+        self.refunds.push(Refund { intent, amount, status, id: refund_id, metadata, created });
+        let refund = self.refund_json(nth);
+        self.publish("refund.created", &refund);
+        self.publish("charge.refunded", &self.charge_json(id));
+        refund
+    }
+
+    /// The `nth` refund of the account becomes `succeeded`, `failed` or `canceled`.
+    pub fn end_refund(&mut self, nth: usize, status: &'static str) {
+        self.refunds[nth].status = status;
+        let refund = self.refund_json(nth);
+        self.publish("refund.updated", &refund);
+        self.publish("charge.refund.updated", &refund);
+        if status == "failed" {
+            self.publish("refund.failed", &refund);
+        }
+    }
+
+    /// The buyer disputes a charge, or the dispute gets another status.
+    pub fn dispute(&mut self, id: &str, status: &'static str) {
+        let known = self.disputes.get(id).map(|dispute| dispute.created);
+        let created = known.unwrap_or(self.now);
+        self.disputes.insert(id.to_owned(), Dispute { status, created });
+        if known.is_none() {
+            self.add_to_list("disputes", sibling("du", id), id, created);
+        }
+        let kind = match status {
+            _ if known.is_none() => "charge.dispute.created",
+            "won" | "lost" | "warning_closed" => "charge.dispute.closed",
+            _ => "charge.dispute.updated",
+        };
+        self.publish(kind, &self.dispute_json(id));
+    }
+
+    /// A charge can be refunded during an inquiry and after a dispute that was won.
+    fn is_refundable(&self, id: &str) -> bool {
+        self.disputes
+            .get(id)
+            .is_none_or(|it| it.status.starts_with("warning") || it.status == "won")
+    }
+
+    /// Adds a new object to the list of its resource, which stays sorted by `created`.
+    fn add_to_list(&mut self, resource: &'static str, id: String, intent: &str, created: i64) {
+        let list = self.lists.entry(resource).or_default();
+        let at = list.partition_point(|it| it.created <= created);
+        list.insert(at, Listed { id, intent: intent.to_owned(), created });
+    }
+
+    /// Records an event of type `kind` about an object.
+    fn publish(&mut self, kind: &str, object: &Value) {
+        self.events.push(json!({
+            "id": format!("evt_{}", self.event_count), "object": "event", "type": kind,
+            "api_version": self.default_version, "created": self.now, "livemode": false,
+            "pending_webhooks": 1, "request": { "id": null, "idempotency_key": null },
+            "data": { "object": object },
+        }));
+        self.event_count += 1;
+    }
+}
