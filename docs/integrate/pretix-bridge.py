@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A bridge that puts firstcome in front of one event in pretix. docs/sell/other-shop.md has the protocol.
+"""A bridge that puts firstcome in front of one event in pretix. /manual/integrate/bridge has the protocol.
 
     BRIDGE_SECRET=whsec_... FIRSTCOME_URL=https://drop.example PRETIX_TOKEN=... \\
     PRETIX_EVENT=https://pretix.example/api/v1/organizers/ORGANIZER/events/EVENT pretix-bridge.py 8080

@@ -41,10 +41,11 @@ const staff = (paths) => [
   ["member", "/console/cluster/members/2"],
   ["plan", "/console/cluster/members/2/remove"],
 ];
+const manual = ["sell/first-drop", "runbook/shop-lost"].map((name) => [name.replace("/", "-"), `/manual/${name}`]);
 
 async function everyPage({ cluster, sessions, paths }) {
   paths.scheduled = `/sales/${(await cluster.sale("Celadon vase", 30, { opens_at: tomorrow() })).id}`;
-  await tour(cluster.nodes[0], [["plain-shop", sessions.buyer, shop(paths)], ["plain-console", sessions.staff, staff(paths)]]);
+  await tour(cluster.nodes[0], [["plain-shop", sessions.buyer, shop(paths)], ["plain-console", sessions.staff, staff(paths)], ["manual", undefined, manual]]);
 }
 
 module.exports = { everyPage };

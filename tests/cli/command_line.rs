@@ -206,3 +206,24 @@ fn a_price_with_too_many_decimals_is_refused_with_an_example() {
     let text = stderr(&refused);
     assert!(text.contains("EUR has 2 decimals, for example 12.50EUR"), "{text}");
 }
+
+#[test]
+fn the_manual_is_printed_without_a_node_or_a_checkout() {
+    let directory = tempfile::tempdir().unwrap();
+    let manual = |page: &str| run(directory.path(), &["manual", page]);
+    for name in [
+        "runbook/shop-lost",
+        "shop-lost",
+        "../runbook/shop-lost.md#steps",
+        "https://shop.example/manual/runbook/shop-lost",
+    ] {
+        assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/shop-lost.md"));
+    }
+    assert!(stdout(&manual("--quiet")).lines().any(|name| name == "runbook/shop-lost"));
+    for (name, advice) in
+        [("gone", "lists them"), ("events", "reference/events"), ("sale.png", "in a browser")]
+    {
+        let refused = manual(name);
+        assert!(code(&refused) == 64 && stderr(&refused).contains(advice), "{}", stderr(&refused));
+    }
+}

@@ -1,4 +1,4 @@
-//! Commands, flags, settings, variables, files and links named in the documents and deploy files exist.
+//! Commands, flags, settings, variables and files named in the documents and deploy files exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -18,7 +18,7 @@ fn code_of(page: &str) -> (Vec<String>, Vec<String>) {
     let (mut lines, mut spans) = (Vec::new(), Vec::new());
     let mut inside = false;
     for line in page.lines() {
-        if line.starts_with("```") {
+        if line.trim_start().starts_with("```") {
             inside = !inside;
         } else if inside {
             lines.push(line.to_owned());
@@ -314,24 +314,4 @@ fn tests_named_in_the_asvs_table_exist() {
         }
     }
     assert!(seen > 0, "found no tests: is the search broken?");
-}
-
-/// The targets of the relative links of a page.
-fn links(page: &str) -> Vec<&str> {
-    let ends = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    ends.filter(|link| !link.contains("://") && !link.starts_with('#'))
-        .filter_map(|link| link.split('#').next())
-        .collect()
-}
-
-#[test]
-fn every_link_of_a_page_leads_somewhere() {
-    assert_eq!(links("a [b](c.md#d), [e](https://f) and [g](#h)"), ["c.md"]);
-    let mut broken = Vec::new();
-    for page in pages() {
-        let (text, folder) = (read(&page), root().join(page.parent().expect("a folder")));
-        let missing = links(&text).into_iter().filter(|link| !folder.join(link).exists());
-        broken.extend(missing.map(|link| format!("{}: no {link}", page.display())));
-    }
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
 }

@@ -5,6 +5,7 @@ mod excerpts;
 mod files;
 mod imports;
 mod layers;
+mod links;
 mod manifests;
 mod monitoring;
 #[path = "../support/mod.rs"]

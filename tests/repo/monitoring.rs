@@ -40,20 +40,6 @@ fn monitoring_names_only_metrics_that_a_cluster_has() {
 #[test]
 fn every_alert_links_to_a_page() {
     let alerts = read(ALERTS);
-    let links = alerts.lines().filter_map(|line| line.trim().strip_prefix("runbook_url: "));
-    let links: Vec<_> = links.collect();
-    assert_eq!(links.len(), alerts.matches("- alert: ").count(), "each alert has a page");
-    for link in links {
-        let target = link
-            .split_once(concat!("/blob/v", env!("CARGO_PKG_VERSION"), "/"))
-            .expect("a page of this release")
-            .1;
-        let (page, anchor) = target.split_once('#').unwrap_or((target, ""));
-        let page = read(page);
-        let headings = page.lines().filter(|line| line.starts_with('#'));
-        let mut anchors = headings.map(|heading| {
-            heading.trim_start_matches(['#', ' ']).to_lowercase().replace(',', "").replace(' ', "-")
-        });
-        assert!(anchor.is_empty() || anchors.any(|known| known == anchor), "no heading {target}");
-    }
+    let links = alerts.matches("runbook_url: \"{{ $externalLabels.shop_url }}/manual/");
+    assert_eq!(links.count(), alerts.matches("- alert: ").count());
 }

@@ -72,7 +72,8 @@ impl Shop {
         let pages = firstcome_web::folders().map(|it| format!("/{it}"));
         let objects = ["sales", "products"].map(|it| format!("/{it}/{}", id_of(it)));
         let others = ["/", "/favicon.ico", "/docs/swagger-ui-bundle.js", "/no/such/page", "/v1/me"];
-        let paths = pages.chain(objects).chain(others.map(str::to_owned));
+        let manual = ["/manual/reference/errors", "/manual/pictures/sale.png"];
+        let paths = pages.chain(objects).chain(others.into_iter().chain(manual).map(str::to_owned));
         all.extend(paths.map(|path| ("GET".to_owned(), path)));
         all.extend(
             [("HEAD", "/openapi.json"), ("POST", "/orders")].map(|(a, b)| (a.into(), b.into())),

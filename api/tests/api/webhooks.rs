@@ -8,7 +8,6 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use firstcome_api::ApiOptions;
-use firstcome_domain::event::EVENT_NAMES;
 use firstcome_raft::{Node, Options, StartError};
 use firstcome_secrets::keys::MasterKey;
 use firstcome_services::application::Shop;
@@ -504,16 +503,6 @@ async fn wrong_input_is_refused_field_by_field() {
         let ask = site.ask(method, &format!("{}{end}", path(&hook))).token(&site.operator());
         ask.send().await.is_problem(404, "not_found");
     }
-}
-
-#[test]
-fn the_documents_list_every_type_of_event() {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/integrate/events.md");
-    let page = std::fs::read_to_string(page).unwrap();
-    let (_, list) = page.split_once("## Types of events\n").unwrap();
-    let lines = list.lines().filter(|line| line.starts_with("- "));
-    let listed: Vec<_> = lines.flat_map(|line| line.split('`').skip(1).step_by(2)).collect();
-    assert_eq!(listed, EVENT_NAMES);
 }
 
 #[tokio::test]

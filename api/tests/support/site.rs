@@ -261,7 +261,8 @@ impl Site {
         };
         let options = ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..options };
         let (mut router, host) = firstcome_api::endpoints(node.clone(), &keys, options.clone());
-        router.router = firstcome_web::router(router.router, host, faces);
+        let with_manual = router.router.merge(firstcome_manual::router());
+        router.router = firstcome_web::router(with_manual, host, faces);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let serving = firstcome_api::serve(listener, router, options, std::future::pending());

@@ -35,6 +35,7 @@ mod login;
 mod logout;
 mod mail;
 mod man;
+mod manual;
 mod member;
 mod message;
 mod name;
@@ -209,7 +210,9 @@ enum Command {
     Bench(bench::Args),
     /// Print a shell completion script.
     Completions(completions::Args),
-    /// Write manual pages.
+    /// Print a page of the manual, or list its pages.
+    Manual(manual::Args),
+    /// Write a man page for each command.
     Man(man::Args),
 }
 
@@ -281,6 +284,7 @@ impl Cli {
             Command::Rehearse(args) => wait(rehearse::run(args, json)),
             Command::Bench(args) => wait(bench::run(args, json)),
             Command::Completions(args) => Ok(completions::run(&args, Self::command())),
+            Command::Manual(args) => manual::run(&args, format),
             Command::Man(args) => man::run(&args, Self::command()),
         }
     }

@@ -175,7 +175,8 @@ async fn serve(
     let outside = Some(services.start(&mut workers, &node, &keys, &data_dir));
     let api = ApiOptions { browser_tokens: firstcome_web::browser_tokens, outside, ..api };
     let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api.clone());
-    endpoints.router = firstcome_web::router(endpoints.router, host, settings.faces());
+    let with_manual = endpoints.router.merge(firstcome_manual::router());
+    endpoints.router = firstcome_web::router(with_manual, host, settings.faces());
     gate.open(endpoints);
     started.get_or_init(|| node.clone());
     let shop_url = api.site.url();

@@ -1,4 +1,4 @@
-"""Mirrors orders, money and stock into SQLite. docs/integrate/books.md explains it.
+"""Mirrors orders, money and stock into SQLite. /manual/integrate/books explains it.
 
 Each run reads the events since the last one, and exits. It may be stopped at any point.
 """

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use firstcome_api_types::op;
 use firstcome_http::Content;
-use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::openapi;
 use crate::openapi::spec::Reads;
@@ -96,11 +96,18 @@ fn errors_page(markdown: &str) -> String {
         writeln!(text, "{line}{anchor}").unwrap_or_default();
     }
     let parts = Parser::new_ext(&text, Options::ENABLE_TABLES | Options::ENABLE_HEADING_ATTRIBUTES);
-    let parts = parts.filter_map(|part| match part {
-        // Drop the links: this node does not serve their targets.
-        Event::Start(Tag::Link { .. }) | Event::End(TagEnd::Link) => None,
-        Event::SoftBreak => Some(Event::HardBreak),
-        part => Some(part),
+    let parts = parts.map(|mut part| {
+        match &mut part {
+            // Relative links lead to other pages of the manual.
+            Event::Start(Tag::Link { dest_url, .. })
+                if !dest_url.starts_with('#') && !dest_url.contains(':') =>
+            {
+                *dest_url = ["/manual", "reference", dest_url].join("/").into();
+            }
+            Event::SoftBreak => part = Event::HardBreak,
+            _ => {}
+        }
+        part
     });
     let mut page = String::from(concat!(
         r#"<!DOCTYPE html><html lang="en"><head><meta charset="utf-8">"#,

@@ -34,8 +34,10 @@ async fn admins_see_a_raised_alarm_on_every_page_and_nobody_else_does() {
         admin.open(path).await;
         admin.shows("Browsers cannot connect");
         admin.shows("&lt;b&gt;taken&lt;/b&gt;");
+        admin.shows("href=\"/manual/runbook/https\"");
     }
     operator.open("/console/orders").await;
+    operator.shows("href=\"/manual/sell/orders\"");
     admin.open("/").await;
     assert!(!operator.page.contains("https_closed") && !admin.page.contains("https_closed"));
 

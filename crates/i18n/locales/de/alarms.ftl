@@ -5,6 +5,7 @@ mail-alarm-intro = { $shop } braucht Ihre Aufmerksamkeit. Dieser Alarm bestand a
 mail-alarm-cause = Ursache: { $cause }
 mail-alarm-remedy = Abhilfe: { $remedy }.
 mail-alarm-page = Handbuch: { $page }
+mail-alarm-page-offline = Wenn der Shop nicht erreichbar ist: { $command }
 mail-alarm-outro = Den aktuellen Stand zeigt „sudo firstcome doctor“ auf einem Server des Shops. Zu diesem Alarm erhalten Sie höchstens eine E-Mail am Tag, und eine Entwarnung, sobald er 30 Minuten lang ausgeblieben ist.
 mail-alarm-ended-subject = Entwarnung bei { $shop }: { $alarm }
 mail-alarm-ended-body = Der Alarm, der Ihnen am { $at } gemeldet wurde ({ $alarm }), ist seit 30 Minuten ausgeblieben. Kehrt er zurück, wird er frühestens einen Tag nach jener Meldung erneut gemeldet.

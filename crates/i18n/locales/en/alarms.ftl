@@ -5,6 +5,7 @@ mail-alarm-intro = { $shop } needs your attention. This alarm was seen on { $at 
 mail-alarm-cause = Cause: { $cause }
 mail-alarm-remedy = What to do: { $remedy }.
 mail-alarm-page = Manual: { $page }
+mail-alarm-page-offline = If the shop is down, run: { $command }
 mail-alarm-outro = To see how things stand now, run “sudo firstcome doctor” on a host of the shop. You get at most one mail a day about this alarm, and an all-clear once it has been gone for 30 minutes.
 mail-alarm-ended-subject = All clear at { $shop }: { $alarm }
 mail-alarm-ended-body = The alarm that you were mailed about on { $at } ({ $alarm }) has been gone for 30 minutes. If it returns, it is mailed again no sooner than a day after that mail.

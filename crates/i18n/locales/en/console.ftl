@@ -75,6 +75,8 @@ console-checklist-one-per-person = One share per person
 console-checklist-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
 
 console-cluster-alarms = Alarms
+console-help = Help
+console-help-steps = Read the steps in the manual
 console-alarms-see-all = { $count ->
     [one] See what to do
    *[other] See all { $count } alarms, and what to do

@@ -5,6 +5,7 @@ mail-alarm-intro = { $shop }에 확인이 필요합니다. { $at } 기준으로 
 mail-alarm-cause = 원인: { $cause }
 mail-alarm-remedy = 조치: { $remedy }.
 mail-alarm-page = 설명서: { $page }
+mail-alarm-page-offline = 상점에 접속할 수 없으면 실행하세요: { $command }
 mail-alarm-outro = 현재 상태는 상점의 호스트에서 “sudo firstcome doctor”를 실행해 확인하세요. 이 경보에 대한 메일은 하루에 최대 한 번 발송되며, 경보가 30분 동안 없으면 해제 메일이 발송됩니다.
 mail-alarm-ended-subject = { $shop } 경보 해제: { $alarm }
 mail-alarm-ended-body = { $at }에 알려 드린 경보({ $alarm })가 30분 동안 발생하지 않았습니다. 다시 발생하면 그 메일로부터 하루가 지난 뒤에 다시 알려 드립니다.

@@ -75,6 +75,8 @@ console-checklist-one-per-person = 1인 1회 제한
 console-checklist-accounts-alone = 한도가 계정만 기준으로 적용되어 ann@과 ann+1@이 각각 구매할 수 있습니다.
 
 console-cluster-alarms = 경보
+console-help = 도움말
+console-help-steps = 설명서에서 방법 보기
 console-alarms-see-all = 경보 { $count }건과 조치 방법 보기
 console-names-intro = 상점은 이 도메인들로 응답하며, 도메인마다 인증서가 있습니다. 변경하려면 마스터 키가 필요하므로 호스트 중 하나에서 명령을 실행하세요.
 console-names-none = 이 상점은 인증서를 직접 발급받지 않으므로, 도메인은 프록시나 인증서 파일에서 설정합니다.

@@ -49,7 +49,7 @@ impl Raised {
         Alarm { name: name.into(), node, detail, remedy: format!("{remedy}: {page}").into() }
     }
 
-    /// What a mail says about it.
+    /// Returns the texts that the mail about this alarm shows.
     fn to_text(&self) -> AlarmText {
         let Check { name, remedy, page, .. } = *self.check;
         // All nodes share the certificate from ACME, so its trouble is worth one mail, not one per node.
@@ -64,7 +64,8 @@ impl Raised {
     }
 }
 
-/// Makes any text acceptable to the rule that stores it. Details quote paths and other servers' replies.
+/// Reduces a text to one short, printable line, as the rule that stores an alarm requires. The text may
+/// quote paths and other servers' replies.
 fn one_line(text: &str) -> String {
     let printable = |c: char| if c.is_ascii_graphic() || c.is_alphanumeric() { c } else { ' ' };
     let line: String = text.chars().map(printable).take(TEXT_CHARS_MAX).collect();
@@ -221,7 +222,8 @@ mod tests {
                 read("docs/operate/monitoring.md").contains(&format!("\n| `{name}` |")),
                 "{name}"
             );
-            assert!(read(page).contains(&format!("`{name}`")), "{page} does not name {name}");
+            let source = page.replace("/manual", "docs") + ".md";
+            assert!(read(&source).contains(&format!("`{name}`")), "{page} does not name {name}");
             assert!(!remedy.is_empty() && !remedy.ends_with('.'), "{name}");
             for locale in Locale::all().filter(|it| *it == it.base()) {
                 let texts = read(&format!("crates/i18n/locales/{}/alarms.ftl", locale.tag()));

@@ -10,7 +10,7 @@ use firstcome_i18n::{Locale, text};
 use super::block::Block;
 use super::{Email, Storefront};
 
-/// The mail about an alarm that was raised.
+/// Renders the mail about an alarm that was raised.
 pub(super) fn of_raised(
     recipient: String,
     language: Language,
@@ -21,13 +21,13 @@ pub(super) fn of_raised(
     let (name, at) = (shop.name.as_str(), locale.date_time(alarm.mailed_at.get(), &shop.zone));
     let body = vec![
         Block::Text(text!(locale, "mail-alarm-intro", shop = name, at = at)),
-        describe(locale, &alarm.text),
+        describe(locale, shop, &alarm.text),
         Block::Text(text!(locale, "mail-alarm-outro")),
     ];
     Email::new(recipient, locale, shop, subject(locale, shop, &alarm.text), body)
 }
 
-/// The all-clear.
+/// Renders the mail which says that an alarm has ended.
 pub(super) fn of_ended(
     recipient: String,
     language: Language,
@@ -42,7 +42,8 @@ pub(super) fn of_ended(
     Email::new(recipient, locale, shop, subject, body)
 }
 
-/// The mail of a node that cannot use the outbox, with all alarms that it sees. The first is its subject.
+/// Renders the mail that a node sends by itself when it cannot use the outbox. The mail lists all alarms
+/// that the node sees, and its subject names the first.
 pub(crate) fn of_outage(
     recipient: String,
     language: Language,
@@ -53,7 +54,7 @@ pub(crate) fn of_outage(
     let (name, at) = (shop.name.as_str(), locale.date_time(now.get(), &shop.zone));
     let mut body =
         vec![Block::Text(text!(locale, "mail-outage-intro", node = node, shop = name, at = at))];
-    body.extend(alarms.iter().map(|alarm| describe(locale, alarm)));
+    body.extend(alarms.iter().map(|alarm| describe(locale, shop, alarm)));
     body.push(Block::Text(text!(locale, "mail-outage-outro")));
     let subject = alarms.first().map(|it| subject(locale, shop, it)).unwrap_or_default();
     Email::new(recipient, locale, shop, subject, body)
@@ -64,11 +65,14 @@ fn subject(locale: Locale, shop: &Storefront, alarm: &AlarmText) -> String {
     text!(locale, "mail-alarm-subject", shop = name, title = title, alarm = label(alarm))
 }
 
-fn describe(locale: Locale, alarm: &AlarmText) -> Block {
+/// Renders the cause of an alarm, its remedy, and two ways to read its page of the manual.
+fn describe(locale: Locale, shop: &Storefront, alarm: &AlarmText) -> Block {
+    let command = format!("firstcome manual {}", alarm.page.trim_start_matches("/manual/"));
     let lines = vec![
         text!(locale, "mail-alarm-cause", cause = alarm.cause.as_str()),
         text!(locale, "mail-alarm-remedy", remedy = alarm.remedy.as_str()),
-        text!(locale, "mail-alarm-page", page = alarm.page.as_str()),
+        text!(locale, "mail-alarm-page", page = shop.absolute(&alarm.page)),
+        text!(locale, "mail-alarm-page-offline", command = command),
     ];
     Block::List { heading: format!("{} ({})", title(locale, alarm), label(alarm)), lines }
 }

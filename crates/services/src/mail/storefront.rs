@@ -98,6 +98,11 @@ impl Storefront {
         Locale::among(&self.languages, language.tag())
     }
 
+    /// Returns the full URL of a path on the shop, or only the path if the shop's address is unknown.
+    pub(super) fn absolute(&self, path: &str) -> String {
+        format!("{}{path}", self.url.as_deref().unwrap_or_default())
+    }
+
     /// A button that leads to a page; `None` if the shop's address is unknown.
     pub(super) fn button(&self, label: String, page: Page) -> Option<Block> {
         let url = self.url.as_ref()?;

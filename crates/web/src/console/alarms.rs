@@ -26,6 +26,7 @@ pub(crate) async fn with_alarms(v: &Visit, page: Page) -> Page {
                     span.hint lang="en" {
                         code { (alarm.name) } " · "
                         @if let Some(node) = &alarm.node { (node) ": " } (alarm.detail)
+                        " · " (super::help::remedy(&alarm.remedy))
                     }
                 }
             }

@@ -100,11 +100,16 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
     let link = |path: &str, label: String| html! { p { a href=(path) { (label) } } };
     let in_profile =
         |part: &str| link(&format!("/console/shop#{part}"), text!(v, "checklist-edit-shop"));
-    let connections = || link("/console/connections", text!(v, "checklist-see-connections"));
+    let connections = |manual: &str| {
+        html! {
+            (link(manual, text!(v, "console-help-steps")))
+            (link("/console/connections", text!(v, "checklist-see-connections")))
+        }
+    };
     match name {
-        "payments" => (text!(v, "checklist-payments"), connections()),
-        "mail" => (text!(v, "checklist-mail"), connections()),
-        "backups" => (text!(v, "checklist-backups"), connections()),
+        "payments" => (text!(v, "checklist-payments"), connections("/manual/sell/payments")),
+        "mail" => (text!(v, "checklist-mail"), connections("/manual/sell/mail")),
+        "backups" => (text!(v, "checklist-backups"), connections("/manual/operate/backup")),
         "shop" => (text!(v, "checklist-shop"), in_profile("brand")),
         "tax" => (text!(v, "checklist-tax"), in_profile("region")),
         "shipping" => (text!(v, "checklist-shipping"), in_profile("shipping")),

@@ -40,7 +40,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             @for alarm in &cluster.alarms {
                 div.refused lang="en" {
                     strong { @if let Some(node) = &alarm.node { (node) ": " } (alarm.detail) }
-                    p.hint { code { (alarm.name) } " · " (alarm.remedy) }
+                    p.hint { code { (alarm.name) } " · " (super::help::remedy(&alarm.remedy)) }
                 }
             }
             @for warning in &cluster.warnings { p.refused lang="en" { (warning) } }

@@ -29,6 +29,7 @@ mod entries;
 mod exchange;
 mod export;
 mod field;
+mod help;
 mod history;
 mod import;
 mod intervention;

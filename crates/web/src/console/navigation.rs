@@ -4,6 +4,7 @@ use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::help::help_link;
 use crate::form;
 use crate::visit::Visit;
 use crate::words::word;
@@ -56,6 +57,7 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
                 }
             }
         } }
+        (help_link(v))
         form method="post" action="/logout" {
             (form::hidden("next", "/console"))
             button.quiet { (text!(v, "common-log-out")) }

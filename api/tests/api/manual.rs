@@ -1,0 +1,50 @@
+//! The manual that every node serves.
+
+use firstcome_manual::File;
+
+use crate::site::Site;
+
+#[tokio::test]
+async fn every_file_is_served_to_anyone_and_kept_out_of_search_indexes() {
+    let site = Site::start().await;
+    let first = String::from_utf8(site.get("/manual").send().await.body).unwrap();
+    let (_, sidebar) = first.split_once("<nav").unwrap();
+    for file in File::all() {
+        let (url, name) = (file.url(), file.name());
+        let reply = site.get(&url).send().await;
+        assert_eq!(reply.status, 200, "{url}");
+        assert_eq!(reply.header("x-robots-tag"), Some("noindex, nofollow"), "{url}");
+        if file.markdown().is_some() {
+            let page = String::from_utf8(reply.body).unwrap();
+            assert!(page.contains("<main><h1 id="), "{url} does not begin with a title");
+            assert!(name.is_empty() || sidebar.contains(&format!("href=\"{url}\"")), "{url}");
+        } else {
+            assert_eq!(reply.body, file.bytes, "{url}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_page_is_compressed_and_can_be_revalidated() {
+    let site = Site::start().await;
+    let reply = site.get("/manual/limits").header("accept-encoding", "gzip").send().await;
+    assert_eq!(reply.header("content-encoding"), Some("gzip"));
+    let again = site.get("/manual/limits").header("if-none-match", reply.header("etag").unwrap());
+    assert_eq!(again.send().await.status, 304);
+    let head = site.ask("HEAD", "/manual/limits").send().await;
+    assert_eq!((head.status, head.body.len()), (200, 0));
+}
+
+#[tokio::test]
+async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
+    let site = Site::start().await;
+    for name in ["sell/orders.md", "sell/orders/", "docs/sell/orders.md", "Sell/Orders"] {
+        let reply = site.get(&format!("/manual/{name}")).send().await;
+        assert_eq!((reply.status, reply.header("location")), (307, Some("/manual/sell/orders")));
+    }
+    for name in ["gone", "../Cargo.toml", "%2e%2e/%ff", "internals/rules", "/other.example"] {
+        let reply = site.get(&format!("/manual/{name}")).header("if-none-match", "*").send().await;
+        assert_eq!(reply.status, 404, "{name}");
+        assert!(String::from_utf8(reply.body).unwrap().contains("Page not found"), "{name}");
+    }
+}

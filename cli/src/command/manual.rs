@@ -1,0 +1,68 @@
+//! `firstcome manual`: prints a page of the manual. It needs no node, so it also works when a shop is lost.
+
+use firstcome_manual::File;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format};
+use serde_json::json;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome manual                               lists the pages
+  firstcome manual runbook/shop-lost | less
+  firstcome manual cluster.toml > example.toml   saves an example file
+
+Every node also serves the manual, with its pictures, at /manual.")]
+pub(crate) struct Args {
+    /// Page or example file to print, by its name or its URL.
+    page: Option<String>,
+}
+
+pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
+    let Some(wanted) = &args.page else {
+        list(format);
+        return Ok(Exit::Done);
+    };
+    let usage = |message| ExitError::new(Exit::Usage, message);
+    let file = find(wanted).map_err(usage)?;
+    let text = str::from_utf8(file.bytes)
+        .map_err(|_| usage(format!("this is a picture: open {} in a browser", file.url())))?;
+    match format {
+        Format::Json => output::json(&json!({ "name": file.name(), "text": text })),
+        Format::Text | Format::Ids => output::line(text.trim_end()),
+    }
+    Ok(Exit::Done)
+}
+
+/// Finds a file by its full name, or by the end of its path, as links between pages give it. The error is
+/// a message for the user.
+fn find(wanted: &str) -> Result<&'static File, String> {
+    let link = wanted.split('#').next().unwrap_or_default().trim_start_matches("../");
+    if let Some(file) = File::find(link) {
+        return Ok(file);
+    }
+    let end = format!("/{link}");
+    let is_match = |file: &&File| file.path.ends_with(&end) || file.name().ends_with(&end);
+    match File::all().iter().filter(is_match).collect::<Vec<_>>().as_slice() {
+        [file] => Ok(file),
+        [] => Err(format!("the manual has no page {wanted:?}: `firstcome manual` lists them")),
+        several => {
+            let names: Vec<_> = several.iter().map(|file| file.name()).collect();
+            Err(format!("several pages have that name: choose {}", names.join(" or ")))
+        }
+    }
+}
+
+/// Prints the name and the title of each page.
+fn list(format: Format) {
+    let named = File::all().iter().filter(|file| !file.name().is_empty());
+    let pages = named.filter_map(|file| Some((file.name(), file.title()?)));
+    match format {
+        Format::Text => pages.for_each(|(name, title)| output::line(&format!("{name:28}{title}"))),
+        Format::Ids => pages.for_each(|(name, _)| output::line(name)),
+        Format::Json => {
+            let data = pages.map(|(name, title)| json!({ "name": name, "title": title }));
+            output::json(&json!({ "object": "list", "data": data.collect::<Vec<_>>() }));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! Links from the console into the manual, which is in English whatever the console's language.
+
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::visit::Visit;
+
+/// Renders the link to the page of the manual that explains the console page being shown.
+pub(super) fn help_link(v: &Visit) -> Markup {
+    let parts: Vec<_> = v.path().split('/').skip(2).collect();
+    let page = match parts[..] {
+        ["drops", ..] | ["sales", "new"] => "/manual/sell/first-drop",
+        ["messages", ..] | ["sales" | "products", _, "messages" | "cancellations" | "edit"] => {
+            "/manual/sell/changes"
+        }
+        ["sales", _, "entries"] => "/manual/sell/waitlists",
+        ["pictures", ..] | ["products", _, "pictures"] => "/manual/sell/images",
+        ["sales" | "products" | "shop", ..] => "/manual/sell/shop",
+        ["orders" | "packing-slips" | "month", ..] => "/manual/sell/orders",
+        ["payments", ..] => "/manual/sell/payments",
+        ["files" | "imports" | "exports", ..] => "/manual/sell/csv",
+        ["outbox", ..] => "/manual/sell/mail",
+        ["settings", ..] => "/manual/reference/settings",
+        ["users" | "second-factor" | "api-keys" | "audit", ..] => "/manual/operate/accounts",
+        ["checklist"] => "/manual/operate/going-live#work-through-the-checklist",
+        ["connections", ..] => "/manual/operate/going-live#connect-relay-provider-and-bucket",
+        ["cluster", "members", ..] => "/manual/operate/members",
+        ["cluster", ..] => "/manual/operate/monitoring",
+        ["names", ..] => "/manual/operate/names",
+        ["webhooks", ..] => "/manual/integrate/events#webhooks",
+        _ => "/manual",
+    };
+    // A new tab keeps what has been typed into a form.
+    html! { a.help href=(page) hreflang="en" target="_blank" { (text!(v, "console-help")) } }
+}
+
+/// Renders the remedy of an alarm as a link to the page of the manual that its text ends with.
+pub(super) fn remedy(text: &str) -> Markup {
+    let linked = text.rsplit_once(": ").filter(|(_, page)| page.starts_with("/manual/"));
+    html! { @if let Some((advice, page)) = linked { a href=(page) { (advice) } } @else { (text) } }
+}
