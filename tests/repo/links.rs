@@ -67,7 +67,8 @@ fn every_reference_to_the_manual_leads_to_a_page_and_a_heading() {
     // These name the stylesheet, or pages that are missing on purpose.
     let exempt = ["crates/manual", "api/tests/api/manual.rs", file!()];
     let mut broken = Vec::new();
-    for path in files("", &endings).iter().filter(|it| !exempt.iter().any(|at| it.starts_with(at))) {
+    for path in files("", &endings).iter().filter(|it| !exempt.iter().any(|at| it.starts_with(at)))
+    {
         let found = broken_references(&read(path));
         broken.extend(found.iter().map(|name| format!("{}: {name}", path.display())));
     }
@@ -80,7 +81,8 @@ fn no_message_cites_a_path_that_only_the_repository_has() {
     for path in sources.iter().flat_map(|folder| files(folder, &[".rs", ".ftl"])) {
         let text = read(&path);
         let lines = text.lines().take_while(|line| *line != "mod tests {");
-        for line in lines.filter(|it| !it.trim().starts_with("//") && !it.contains("include_str!")) {
+        for line in lines.filter(|it| !it.trim().starts_with("//") && !it.contains("include_str!"))
+        {
             let cites = names_after("docs/", line).any(|name| name.contains(".md"));
             assert!(!cites || path.starts_with("crates/manual"), "{}: {line}", path.display());
         }

@@ -31,7 +31,10 @@ const PRICE: i64 = 2490;
 const OTHER_ID: u128 = 0x0192_f0d7_6543_7cba_9fed_3210_7654_ba98;
 
 fn order_events(currency: Currency) -> Vec<Event> {
-    use Status::{Canceled, Confirmed, Delivered, Expired, Paid, PaymentFailed, PaymentPending, ReturnRequested, Returned, Shipping};
+    use Status::{
+        Canceled, Confirmed, Delivered, Expired, Paid, PaymentFailed, PaymentPending,
+        ReturnRequested, Returned, Shipping,
+    };
     let line = |pool| EventLine { pool, quantity: 1, unit_price: PRICE };
     let (order, lines, pay_by) = (ORDER, vec![line(POOL)], NOW.plus(900_000));
     let tracking_no = Some("00340434161094042557".to_owned());
@@ -70,14 +73,25 @@ fn order_events(currency: Currency) -> Vec<Event> {
     ]
     .map(|(status, what)| Event::OrderChanged { order, status, what });
     let others = [
-        Event::OrderCreated { order, lines, total: PRICE, currency, pay_by, source: Source::Direct },
+        Event::OrderCreated {
+            order,
+            lines,
+            total: PRICE,
+            currency,
+            pay_by,
+            source: Source::Direct,
+        },
         Event::OrderExtended { order, pay_by },
     ];
     [&steps[..], &changes, &others].concat()
 }
 
 fn payment_events() -> Vec<Event> {
-    use PaymentEvent::{Confirming, Declined, Paid, Failed, Canceled, Received, TransferReversed, Disputed, DisputeClosed, Reviewed, RefundRequested, Refunded, RefundFailed, RefundChanged, DuplicateCapture};
+    use PaymentEvent::{
+        Canceled, Confirming, Declined, DisputeClosed, Disputed, DuplicateCapture, Failed, Paid,
+        Received, RefundChanged, RefundFailed, RefundRequested, Refunded, Reviewed,
+        TransferReversed,
+    };
     let (payment, refund, amount) = (ORDER.payment(), RefundId::new(OTHER_ID), PRICE);
     let code = |what| match what {
         Declined | Failed => Some("card_declined".into()),
@@ -110,16 +124,25 @@ fn catalogue_events() -> Vec<Event> {
         (SaleEvent::CalledOff, Phase::Closed),
     ]
     .map(|(what, phase)| Event::Sale { sale: SALE, what, phase });
-    let products =
-        [(ProductEvent::Created, false), (ProductEvent::Updated, false), (ProductEvent::StatusChanged, true)]
-            .map(|(what, discontinued)| Event::Product { product: PRODUCT, what, discontinued });
+    let products = [
+        (ProductEvent::Created, false),
+        (ProductEvent::Updated, false),
+        (ProductEvent::StatusChanged, true),
+    ]
+    .map(|(what, discontinued)| Event::Product { product: PRODUCT, what, discontinued });
     let entries = [
         (EntryStatus::Waiting, None, None),
         (EntryStatus::Promoted, Some(ORDER), None),
         (EntryStatus::Left, None, Some(EntryEnd::ByCustomer)),
         (EntryStatus::Closed, None, Some(EntryEnd::SaleClosed)),
     ]
-    .map(|(status, order, reason)| Event::Waitlist { entry: ENTRY, pool: POOL, status, order, reason });
+    .map(|(status, order, reason)| Event::Waitlist {
+        entry: ENTRY,
+        pool: POOL,
+        status,
+        order,
+        reason,
+    });
     let balances = Balances { available: 120, held: 30, sold: 350, scrapped: 0 };
     let others = [
         Event::WaitlistLowered { entry: ENTRY, pool: POOL, quantity: 1 },
@@ -131,7 +154,7 @@ fn catalogue_events() -> Vec<Event> {
 }
 
 fn account_events() -> Vec<Event> {
-    use UserEvent::{SignedUp, Updated, PasswordChanged, RoleChanged, Blocked, Unblocked, Erased};
+    use UserEvent::{Blocked, Erased, PasswordChanged, RoleChanged, SignedUp, Unblocked, Updated};
     let users = [SignedUp, Updated, PasswordChanged, RoleChanged, Blocked, Unblocked, Erased]
         .map(|what| Event::User { user: USER, what });
     let sessions = [SessionEvent::Opened, SessionEvent::Closed, SessionEvent::ReuseDetected]

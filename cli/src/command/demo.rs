@@ -1,5 +1,5 @@
 //! `firstcome demo`: a sale on three real nodes, from its opening to paid orders, with the leader
-//! killed halfway.
+//! killed during the sale.
 
 use firstcome_load::demo::{self, Plan};
 use firstcome_terminal::exit::Exit;
@@ -15,7 +15,7 @@ Examples:
   firstcome demo --json | jq .violations
 
 Starts real node processes in a temporary directory, sells the units to distinct buyers through
-all nodes, kills the leader with SIGKILL halfway, restarts it, and checks every unit and every order
+all nodes, kills the leader with SIGKILL mid-sale, restarts it, and checks every unit and every order
 on every node. Buyers who get a unit pay for it, in a sandbox. Exits with 1 if units were oversold or
 left unsold, an order was lost or duplicated, or the money captured is not what the buyers paid.
 

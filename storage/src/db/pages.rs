@@ -2,7 +2,7 @@
 //!
 //! The file is a Merkle tree. Its header has the checksums of two catalogues, a catalogue has those of
 //! its tables' roots, and a branch those of its children. redb documents the format in its
-//! `docs/design.md`; the tests of [`crate::db::page_check`] compare this reading with redb's own.
+//! design document; the tests of [`crate::db::page_check`] compare this reading with redb's own.
 
 use std::ops::Range;
 

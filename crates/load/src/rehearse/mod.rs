@@ -70,7 +70,7 @@ use super::local_cluster::LocalCluster;
 use crate::audit::orders;
 use crate::audit::stock::Stock;
 use crate::draw;
-use crate::nodes::{self, CONNECTIONS_MAX, Nodes};
+use crate::nodes::{CONNECTIONS_MAX, Nodes};
 
 /// Timeout of an administrative request.
 const ADMIN_LIMIT: Duration = Duration::from_secs(30);

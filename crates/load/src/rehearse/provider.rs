@@ -17,9 +17,9 @@ use tokio::time::{sleep, timeout};
 pub(super) use firstcome_stand_ins::{stripe, toss};
 
 use super::meter::{Meter, Traffic};
-use super::nodes::Nodes;
 use super::plan::{Plan, Preset};
 use crate::connection::Post;
+use crate::nodes::Nodes;
 
 /// Webhooks in flight.
 const WEBHOOK_CONNECTIONS: usize = 32;

@@ -83,7 +83,10 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
                 @else { span.state.is-failed { (text!(v, "checklist-to-do")) } }
             }
             @if !item.missing.is_empty() {
-                ul { @for missing in &item.missing { li { (finding(v, missing)) } } }
+                ul { @for missing in &item.missing { li {
+                    (finding(v, missing))
+                    @if missing.code == "transfer_time" { " " a href="/console/settings" { (text!(v, "checklist-edit-settings")) } }
+                } } }
             }
             @if !item.done { (remedy) }
             @if item.name == "mail" {

@@ -33,7 +33,7 @@ impl IndexPrefix {
     /// and an id.
     fn key(&self, parts: &impl KeyPart) -> Key {
         let bytes = [self.prefix.as_slice(), Key::of(parts).as_slice()].concat();
-        Key::from_slice(&bytes).expect("Source::of compared the widths")
+        Key::from_slice(&bytes).expect("IndexPrefix::of compared the widths")
     }
 }
 
