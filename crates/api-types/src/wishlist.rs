@@ -55,7 +55,8 @@ pub struct WishBody {
 }
 
 impl WishBody {
-    /// Builds the API representation of a wishlist item. With `staff`, the stock is exact.
+    /// Builds the API representation of a wishlist item. A sale may hide its exact stock, but not
+    /// from `staff`.
     pub fn of(wish: &Wish, now: Millis, staff: bool) -> Self {
         let Wish { item, pool, discontinued, .. } = wish;
         let sale = wish.sale.as_ref().map(|sale| SaleContext {

@@ -11,8 +11,8 @@ use crate::url;
 use crate::visit::Visit;
 
 /// Builds the HTTP response for a rendered page or a file such as `robots.txt`, with security
-/// headers. `is_public` allows brief public caching, except of a page in a language that the
-/// visitor chose.
+/// headers. With `is_public`, caches may keep a file for five minutes and a page for a second. A
+/// page in a language that the visitor chose is never cached.
 pub(super) fn html(
     v: &Visit,
     accept: &Accept,

@@ -109,7 +109,7 @@ impl ConnectionPool {
         }
     }
 
-    /// Members that this node cannot talk to.
+    /// Returns the members that were reached, but turned out to be incompatible with this node.
     pub(crate) const fn incompatible_peers(&self) -> &IncompatiblePeers {
         &self.dialer.incompatible_peers
     }

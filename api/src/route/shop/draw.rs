@@ -73,7 +73,7 @@ pub(super) async fn read_sale<R>(
 }
 
 /// Reads a sale, or fails with 404 if it is missing or hidden. The sale of a draft product is
-/// hidden from buyers unless its draw has taken place.
+/// hidden from buyers until a draw with at least one entry has taken place for any of its variants.
 fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
     let took_place =
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);

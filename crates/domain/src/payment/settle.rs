@@ -286,6 +286,7 @@ pub(super) fn capture<V: View>(
 /// Records that the provider declined payment attempt number `attempt`. The buyer may try again,
 /// unless the decline `is_final` or no attempts are left: then the payment and the unpaid order
 /// fail. The decline is ignored once the payment has a result, or another attempt has begun.
+/// Between attempts, only a final decline counts.
 fn decline<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

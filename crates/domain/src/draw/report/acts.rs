@@ -432,7 +432,8 @@ fn find_stock_acts<V: View>(
 }
 
 /// Returns the draws in which staff have just changed the account of a waiting entrant or an unpaid
-/// winner. Blocking is not counted here, because it shows in the entrant's place.
+/// winner. An account that is blocked before or after the change counts only if its role changed,
+/// because blocking already shows in the entrant's place.
 fn changed_entrants<V: View>(draft: &mut Draft<'_, V>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =
