@@ -100,7 +100,8 @@ pub(crate) fn run(
     ended
 }
 
-/// Starts, serves, and stops in order.
+/// Starts the node, its workers and its listeners, serves until a signal or a failure, and shuts
+/// them down in order. With `join`, the node joins an existing cluster.
 async fn serve(
     config: &Config,
     launch: Launch,
@@ -215,8 +216,8 @@ fn open_side_ports(
     addresses.https.map_or(Ok(()), |address| listen(browsers::SETTING, address).map(drop))
 }
 
-/// Fails if a new node would begin its log in the past: the clock of a machine that has just started
-/// may not be set yet, and what is sold by log time would open and end by it.
+/// Fails if the data directory is new and the clock is over a day before this program's commit
+/// time. A freshly booted machine's clock may not be set yet, and sales would open and end by it.
 fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
     let built_ms = env!("FIRSTCOME_COMMIT_TIME").parse::<i64>().unwrap_or_default() * 1000;
     let now_ms = rfc3339::now_ms() + launch.clock_offset_ms;

@@ -144,7 +144,8 @@ impl Connection {
         }
     }
 
-    /// Reads more bytes after the `filled` ones.
+    /// Reads from the socket into the buffer at offset `filled`, growing it if full. Returns the
+    /// number of new bytes; the end of the stream is an error.
     async fn receive(&mut self, filled: usize) -> io::Result<usize> {
         if filled == self.buffer.len() {
             if filled >= RESPONSE_BYTES_MAX {
@@ -194,7 +195,7 @@ pub(crate) struct Post {
 }
 
 impl Post {
-    /// The request of an operation.
+    /// Prepares a POST with the path, query and body of a typed API request.
     pub(crate) fn of(request: impl Into<Call>) -> Self {
         let call: Call = request.into();
         Self::new(

@@ -41,12 +41,12 @@ pub(super) async fn create_sale(
     Ok(admin.retry(op::create_sale(&sale)).await?.id)
 }
 
-/// The time that is so far ahead, in RFC 3339.
+/// Returns the current time plus `ahead`, in RFC 3339.
 pub(super) fn time_in(ahead: Duration) -> anyhow::Result<String> {
     Ok(rfc3339::format(rfc3339::now_ms() + i64::try_from(ahead.as_millis())?))
 }
 
-/// Moves log time to the opening, unless that has passed.
+/// Advances the cluster's test clock just past the sale's opening time, unless that has passed.
 pub(super) async fn open(admin: &Client, sale_id: &str) -> anyhow::Result<()> {
     let sale = requests::read(admin, op::get_sale(sale_id)).await?;
     let time = requests::read(admin, op::get_time()).await?;
@@ -58,7 +58,8 @@ pub(super) async fn open(admin: &Client, sale_id: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits until no unit or nobody in line is left, which may be never. Returns the stock.
+/// Polls, with no time limit, until the sale has no available units or its waitlist is empty.
+/// Returns the stock at that point.
 pub(super) async fn served(admin: &Client, sale_id: &str) -> anyhow::Result<Numbers> {
     let read = op::get_sale_stock(sale_id).linearizable();
     loop {

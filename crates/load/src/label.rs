@@ -11,7 +11,8 @@ pub(crate) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
     }
 }
 
-/// `201`, or `409 sold_out`. Searches the body for the code, which is cheaper than parsing it.
+/// Returns a response's status with its error code, if any: `201`, or `409 sold_out`. Searches the
+/// body for the code, which is cheaper than parsing it.
 pub(crate) fn label(status: u16, body: &[u8]) -> String {
     const MARK: &[u8] = b"\"code\":\"";
     if status < 300 {

@@ -50,11 +50,13 @@ struct NodeProcess {
 }
 
 impl NodeProcess {
+    /// Returns the path of the node's PID file.
     fn id_file(&self) -> PathBuf {
         self.log.with_extension("pid")
     }
 
-    /// A figure of the process's status, which only Linux has.
+    /// Reads a memory `field`, such as `VmRSS:`, from the process's status in `/proc`, in MiB.
+    /// `None` if the node is not running, or the system is not Linux.
     fn memory_mib(&self, field: &str) -> Option<u64> {
         let id = self.child.as_ref()?.id();
         let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
@@ -62,7 +64,8 @@ impl NodeProcess {
         line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
     }
 
-    /// Removes the process id, which may soon be that of another program.
+    /// Deletes the node's PID file, ignoring errors. After the node's exit, another program may get
+    /// the same process id.
     fn forget_id(&self) {
         drop(std::fs::remove_file(self.id_file()));
     }
@@ -87,7 +90,8 @@ impl LocalCluster {
         Self::start_with(count, extra, false).await
     }
 
-    /// The same; with `has_tls`, the nodes have certificates for each other and for REST.
+    /// Starts `count` nodes in a temporary directory, with `extra` arguments for `serve`, and waits
+    /// until all are ready. With `has_tls`, they use TLS with each other and for REST.
     pub(crate) async fn start_with(
         count: usize,
         extra: &[&str],
@@ -133,6 +137,9 @@ impl LocalCluster {
         Ok(cluster)
     }
 
+    /// Writes `cluster.toml` and, if missing, a master key to `root`, without starting any node.
+    /// Fails if `root` has a different `cluster.toml`. `ports` has an API and a peer port for each
+    /// node, and `extra` has more arguments for `serve`.
     fn prepare(root: &Path, ports: &[u16], extra: &[&str]) -> anyhow::Result<Self> {
         let key_file = root.join("master.key");
         if !key_file.exists() {
@@ -156,6 +163,7 @@ impl LocalCluster {
         Ok(Self { nodes, keys, tls: None, key_file, config, extra, directory: None })
     }
 
+    /// Creates a CA and node certificates in `root`, and configures nodes and clients to use them.
     fn certify(&mut self, root: &Path) -> anyhow::Result<()> {
         let (ca, hosts) = (authority::init(root, 365)?.cert, &["127.0.0.1".to_owned()]);
         for (id, node) in (1..).zip(&mut self.nodes) {
@@ -174,6 +182,7 @@ impl LocalCluster {
         Ok(())
     }
 
+    /// Starts all node processes with `--bootstrap`, and waits until they are ready.
     async fn begin(&mut self) -> anyhow::Result<()> {
         for at in 0..self.nodes.len() {
             self.spawn(at, true)?;
@@ -181,7 +190,8 @@ impl LocalCluster {
         self.wait_ready().await
     }
 
-    /// Takes note of the nodes that have ended since; answers each with how it ended.
+    /// Reaps the nodes that have exited since the last call, and deletes their PID files. Returns
+    /// the index and exit status of each.
     pub fn ended(&mut self) -> anyhow::Result<Vec<(usize, ExitStatus)>> {
         let mut ended = Vec::new();
         for (at, node) in self.nodes.iter_mut().enumerate() {
@@ -214,17 +224,19 @@ impl LocalCluster {
         self.nodes.iter().map(|node| node.name.clone()).collect()
     }
 
-    /// Directory with the logs and data of the nodes.
+    /// Returns the temporary directory with the nodes' logs and data. The path is empty after
+    /// `keep`, or for a cluster from `start_in`.
     pub fn path(&self) -> PathBuf {
         self.directory.as_ref().map(|d| d.path().to_owned()).unwrap_or_default()
     }
 
-    /// Keeps the directory as evidence, and returns its path.
+    /// Prevents the deletion of the temporary directory, so that it stays as evidence. Returns its
+    /// path.
     pub fn keep(&mut self) -> PathBuf {
         self.directory.take().map(tempfile::TempDir::keep).unwrap_or_default()
     }
 
-    /// An admin client of node `at`.
+    /// Returns an admin client for the node with index `at`, with the request timeout `limit`.
     pub fn admin(&self, at: usize, limit: Duration) -> anyhow::Result<Client> {
         let api = self.nodes.get(at).map_or("", |node| &node.api);
         Client::as_new_user(api, self.tls.as_ref(), &self.keys, Role::Admin, limit)
@@ -300,6 +312,8 @@ impl LocalCluster {
         format!("last lines of the log of {}:\n{}", node.name, last.join("\n"))
     }
 
+    /// Starts the `serve` process of the node with index `at`, and writes its PID file. `bootstrap`
+    /// lets it form a new cluster.
     fn spawn(&mut self, at: usize, bootstrap: bool) -> anyhow::Result<()> {
         let program = std::env::current_exe().context("cannot find the path of this program")?;
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
@@ -353,7 +367,8 @@ impl Drop for LocalCluster {
     }
 }
 
-/// The nodes with their directories, and their cluster.toml.
+/// Returns one unstarted node under `root` for each pair of API and peer port, and the text of
+/// their `cluster.toml`. Writes nothing.
 fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
     let mut text = "cluster.name = \"loopback\"\ncluster.nodes = [\n".to_owned();
     let mut nodes = Vec::new();

@@ -87,6 +87,8 @@ impl Response {
         serde_json::from_value(self.body).map_err(|error| format!("unexpected response ({error})"))
     }
 
+    /// Checks whether a retry is pointless: the response is neither a server error nor a rate
+    /// limit.
     fn is_definite(&self) -> bool {
         // `code_too_soon` means that an earlier attempt has sent the code.
         self.status < 500 && (self.status != 429 || self.label == "429 code_too_soon")
@@ -119,8 +121,9 @@ impl Nodes {
         self.send(client, &post.to_bytes(), retried).await
     }
 
-    /// Repeats a request until the response is definite, with no time limit. Calls `retried` with
-    /// the reason for each retry.
+    /// Repeats a request, with no time limit, until the response is neither a server error nor a
+    /// rate limit. The `client` number selects the node. Calls `retried` with the reason for each
+    /// retry.
     pub(crate) async fn send(
         &self,
         mut client: usize,

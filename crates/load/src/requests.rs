@@ -35,7 +35,8 @@ pub(super) async fn read<T: DeserializeOwned>(
     }
 }
 
-/// Buyers do not renew their sessions, so their tokens are made to last as long as a token can.
+/// Sets the shop's access token lifetime to the maximum of an hour, because simulated buyers do not
+/// renew their sessions.
 pub(super) async fn lengthen_tokens(admin: &Client) -> anyhow::Result<()> {
     let change = SettingsChange { access_token_seconds: Some(3600), ..SettingsChange::default() };
     let etag = admin.etag(op::get_settings()).await?;

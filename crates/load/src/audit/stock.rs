@@ -23,7 +23,8 @@ pub(crate) struct Stock {
 }
 
 impl Stock {
-    /// Sends the stock request `read` to every node, each with the timeout `limit`.
+    /// Returns the stock that each node reports for the request `read`. `limit` is the timeout per
+    /// node.
     pub(crate) async fn of_every_node(
         cluster: &LocalCluster,
         read: Request<StockBody>,

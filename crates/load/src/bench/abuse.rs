@@ -16,7 +16,8 @@ use crate::connection::{Connection, Post};
 use crate::label::{count, label};
 
 impl Abuse {
-    /// Goes on until it is stopped.
+    /// Repeats this kind of misuse against the node at `address` until the task is dropped. Counts
+    /// responses and connection errors in `seen`.
     pub(super) async fn go_on(self, address: String, token: String, seen: Rc<RefCell<Reads>>) {
         let get = |path: &str, more: &str| {
             format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n{more}\r\n").into_bytes()
@@ -57,7 +58,7 @@ impl Abuse {
     }
 }
 
-/// Asks for as long as the connection lives.
+/// Repeats `request` on one new connection until that closes, and counts the responses in `seen`.
 async fn ask(address: &str, request: &[u8], seen: &RefCell<Reads>) -> std::io::Result<()> {
     let mut connection = Connection::open(address, CONNECT_LIMIT).await?;
     while connection.is_open() {
@@ -67,7 +68,8 @@ async fn ask(address: &str, request: &[u8], seen: &RefCell<Reads>) -> std::io::R
     Ok(())
 }
 
-/// Asks until the node takes no more, and waits until it hangs up.
+/// Repeats `request` without reading any response until writing blocks, then waits for the node to
+/// close the connection.
 async fn read_nothing(address: &str, request: &[u8]) -> std::io::Result<()> {
     let socket = TcpSocket::new_v4()?;
     // What this end keeps would be the memory of another machine.
@@ -84,6 +86,7 @@ async fn read_nothing(address: &str, request: &[u8]) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Sends a request head, then one body byte every 500 ms until the node responds or hangs up.
 async fn trickle(address: &str, head: &[u8]) -> std::io::Result<()> {
     let mut stream = timeout(CONNECT_LIMIT, TcpStream::connect(address)).await??;
     stream.write_all(head).await?;

@@ -79,7 +79,8 @@ pub(super) async fn run(
     })
 }
 
-/// Reads back as many orders as time allows: their number, and the largest number of one buyer.
+/// Reads a sale's orders until none is left or `deadline` passes. Returns how many were read, and
+/// the most orders that one buyer has.
 async fn read_back(
     target: &Target,
     sale_id: &str,

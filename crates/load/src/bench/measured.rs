@@ -36,7 +36,8 @@ impl Measured {
         })
     }
 
-    /// Notes how long a response took that came `after` the start.
+    /// Records the latency `waited` in the main histogram if `is_counted`. If `after`, the time
+    /// since the start, is in the first seconds, records it for that second in any case.
     pub(super) fn time(&mut self, waited: Duration, after: Duration, is_counted: bool) {
         let waited = u64::try_from(waited.as_micros()).unwrap_or(u64::MAX);
         let second = usize::try_from(after.as_secs()).unwrap_or(usize::MAX);
@@ -46,7 +47,8 @@ impl Measured {
         }
     }
 
-    /// Notes that the load ended after `lasted`. Only whole seconds of load have a rate.
+    /// Sets the measured time to `lasted` minus `warmup`, and drops the per-second histograms of
+    /// seconds that the load did not complete.
     pub(super) fn end(&mut self, lasted: Duration, warmup: Duration) {
         self.seconds = lasted.saturating_sub(warmup).as_secs_f64();
         self.first_seconds.truncate(usize::try_from(lasted.as_secs()).unwrap_or(usize::MAX));

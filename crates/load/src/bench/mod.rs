@@ -59,6 +59,8 @@ pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
     }
 }
 
+/// Sets up nodes, buyers and sales, runs the planned load, audits it and prints the report. Returns
+/// `Exit::Refused` if the audit finds violations.
 async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     let target = Target::prepare(plan).await?;
     let through = target.through(plan.through).await?;

@@ -63,7 +63,8 @@ struct Shared {
     measured: RefCell<Measured>,
 }
 
-/// Runs one phase.
+/// Sends the requests of `load`, each as the next buyer in `tokens`, until the time is up, enough
+/// have succeeded or the buyers run out. Returns response counts and latencies.
 pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measured> {
     let connections = load.connections;
     let planned = load.warmup + load.measured;
@@ -194,6 +195,8 @@ impl Shared {
         bar.set_message(format!("{stage}, {answers} answers"));
     }
 
+    /// Counts a response as a success or a miss and under its label, and records its latency since
+    /// `due`.
     fn record(&self, status: u16, body: &[u8], due: Instant) {
         let now = Instant::now();
         if status < 300 {
@@ -205,7 +208,8 @@ impl Shared {
         self.measured.borrow_mut().time(now.duration_since(due), now - self.start, is_counted);
     }
 
-    /// Returns whether it is in the measured time.
+    /// Counts a response under `label`. If `now` is in the measured period after the warm-up, also
+    /// counts it for that period and returns `true`.
     fn count(&self, label: &str, now: Instant) -> bool {
         let (begin, mut measured) = (self.start + self.load.warmup, self.measured.borrow_mut());
         let is_counted = now >= begin && now < begin + self.load.measured;

@@ -24,7 +24,7 @@ pub enum Beside {
 }
 
 impl Beside {
-    /// For reports.
+    /// Returns the label of this background load in reports: its path, or the kind of misuse.
     pub(super) fn name(&self) -> &str {
         match self {
             Self::Read(path) => path,

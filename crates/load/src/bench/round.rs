@@ -28,7 +28,8 @@ pub(super) struct Others {
     pub(super) memory_mib: Option<u64>,
 }
 
-/// Runs one round for each thing that is to happen beside the purchases, or a single one.
+/// Measures purchases once for each background load in `plan.beside` (reading a path, or misusing
+/// the API). If the plan has no readers, measures once without background load.
 pub(super) async fn run_all(
     plan: &Plan,
     target: &Target,
@@ -50,6 +51,8 @@ pub(super) async fn run_all(
     Ok(rounds)
 }
 
+/// Measures one round of purchases and counts elections, while the background load `what`, if any,
+/// runs.
 async fn run(
     plan: &Plan,
     target: &Target,

@@ -45,7 +45,7 @@ impl Tokens {
         Self::mint_count(keys, plan, wanted.min(TOKENS_MAX))
     }
 
-    /// The tokens of sessions.
+    /// Creates a supply that hands out the access tokens of `accounts` and signs no others.
     pub(super) fn of_accounts(
         keys: &Arc<Keys>,
         plan: &Plan,

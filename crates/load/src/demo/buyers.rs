@@ -25,7 +25,8 @@ const TWICE_EVERY: usize = 20;
 /// One in this many winners tries to order a second unit.
 const AGAIN_EVERY: u64 = 25;
 
-/// Runs all buyers, `connections` at a time, and waits until they are done.
+/// Runs every simulated buyer's purchase, at most `sale.connections` at once. When all are done,
+/// marks the local `sale` as over, which wakes the tasks that wait for it.
 pub(super) async fn run_all(sale: Rc<Sale>) {
     let started = Instant::now();
     sale.run_buyers((0..sale.buyers.len()).map(|at| buy(Rc::clone(&sale), at, started))).await;
@@ -66,7 +67,9 @@ async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
     }
 }
 
-/// Gets a buyer in line; `false` if there are units again.
+/// Puts the buyer with index `at` on the waitlist. Returns `false` if units are available again, so
+/// the buyer should order. Otherwise returns `true`, even after a failure, which is recorded as a
+/// violation.
 async fn wait_in_line(sale: &Sale, at: usize, deadline: Instant) -> bool {
     let post = purchase::join_line(&sale.id);
     let told = match sale.user(at).post_until(&post, &new_key(), deadline).await {
@@ -82,7 +85,8 @@ async fn wait_in_line(sale: &Sale, at: usize, deadline: Instant) -> bool {
     true
 }
 
-/// Counts a response; returns the order if the buyer got a unit.
+/// Tallies the response to an order request, with its retries and latency since `arrival`. A
+/// missing or unexpected response is a violation. Returns the order if the buyer got a unit.
 fn record(
     sale: &Sale,
     buyer: &Buyer,
@@ -127,7 +131,9 @@ fn record(
     Some(order)
 }
 
-/// Two requests with one key are one request: both must get the same response.
+/// Counts a double click, and records a violation if its two responses, which share an idempotency
+/// key, differ. Returns `one`. With a waitlist, a refusal that came from a mere read may differ,
+/// and the other response is returned instead.
 fn compare(
     sale: &Sale,
     one: Result<Response, String>,
@@ -149,7 +155,8 @@ fn compare(
     one
 }
 
-/// A winner orders a second unit, which the limit of one forbids.
+/// Has the winner with index `at` order a second unit, and counts the response. Records a violation
+/// unless it is refused for the limit of one or as sold out.
 async fn order_again(sale: &Sale, at: usize, deadline: Instant) {
     let order = purchase::place_order(&sale.id);
     let asked = sale.user(at).on_next_node().post_until(&order, &new_key(), deadline).await;

@@ -25,7 +25,8 @@ const PAYING_LIMIT: Duration = Duration::from_mins(1);
 /// Each round leaves a part of the orders unpaid, so that few rounds are enough.
 const ROUNDS_MAX: u64 = 80;
 
-/// Serves the line; returns by how many seconds log time was moved.
+/// Lets buyers act on the orders that they get from the waitlist, and advances the test clock to
+/// expire abandoned orders, until no order is pending. Returns the total advance in seconds.
 pub(super) async fn serve(
     plan: &Plan,
     cluster: &LocalCluster,
@@ -66,13 +67,13 @@ pub(super) async fn serve(
     }
 }
 
-/// All orders of the sale that hold units.
+/// Fetches the sale's orders that await payment, oldest first.
 async fn unpaid(admin: &Client, sale_id: &str) -> anyhow::Result<Vec<OrderBody>> {
     let orders = || op::list_all_orders().query("sale_id", sale_id).query("order", "asc");
     admin.all(|| orders().query("status", "payment_pending")).await
 }
 
-/// Has each buyer do with their order what they intend.
+/// Has each buyer, given by index, pay for their order, be declined or abandon it, as planned.
 async fn pay_for(sale: &Rc<Sale>, orders: Vec<(usize, OrderBody)>) {
     let deadline = Instant::now() + PAYING_LIMIT;
     let tasks = orders.into_iter().map(|(buyer, order)| {

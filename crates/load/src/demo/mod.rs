@@ -59,7 +59,8 @@ pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
     Ok(exit)
 }
 
-/// Starts a cluster and sells out on it.
+/// Starts a cluster and runs the demo sale, keeping the nodes' files if the sale fails. Returns the
+/// running cluster, the exit code and the sale's id.
 async fn play(plan: &Plan) -> anyhow::Result<(LocalCluster, Exit, String)> {
     say(plan, &format!("starting {} nodes ...", plan.nodes));
     let started = Instant::now();
@@ -81,7 +82,8 @@ async fn play(plan: &Plan) -> anyhow::Result<(LocalCluster, Exit, String)> {
     played.map(|(exit, sale_id)| (cluster, exit, sale_id))
 }
 
-/// Opens the sale, runs the buyers, and checks the result.
+/// Opens the sale, runs the buyers, kills and restarts the leader if planned, and prints the
+/// verdict. Returns the exit code and the sale's id.
 async fn sell(plan: &Plan, cluster: &mut LocalCluster) -> anyhow::Result<(Exit, String)> {
     let sale_id = open_sale(plan, cluster).await?;
     say(plan, &format!("{} buyers for {} units of {sale_id}", plan.buyers, plan.units));
@@ -166,7 +168,7 @@ async fn kill_leader(
     Ok(Outage { leader, purchases_before, without_leader })
 }
 
-/// Says what can be tried with the nodes, which go on.
+/// Prints `curl` commands, with new tokens, that add stock and buy a unit on the running cluster.
 fn tell_what_to_try(cluster: &LocalCluster, sale_id: &str) {
     let address = cluster.addresses().into_iter().next().unwrap_or_default();
     let staff = cluster.keys.mint(fresh_user(), Role::Admin, 86_400);
@@ -185,6 +187,7 @@ fn tell_what_to_try(cluster: &LocalCluster, sale_id: &str) {
     ));
 }
 
+/// Prints a line, unless the output is JSON.
 fn say(plan: &Plan, text: &str) {
     if !plan.json {
         output::line(text);

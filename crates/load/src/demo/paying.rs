@@ -15,7 +15,9 @@ use crate::user::{User, new_key};
 /// How often a customer may try to pay (the setting `pay_attempts`).
 const ATTEMPTS: u64 = 3;
 
-/// Pays for an order, is declined or abandons it, as the buyer intends, and counts the outcome.
+/// Acts out the buyer's planned behaviour for an order: pays in the sandbox, tries a declined card
+/// until the order fails, or leaves it unpaid. Counts the outcome in the sale's tally. An
+/// unexpected response, or none by `deadline`, is recorded as a violation.
 pub(super) async fn settle(sale: &Sale, buyer: usize, order: &OrderBody, deadline: Instant) {
     let (user, intent) = (sale.user(buyer), sale.intent(buyer));
     let settled = match intent {

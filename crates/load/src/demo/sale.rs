@@ -168,7 +168,8 @@ impl Sale {
         self.killed.set(Some(at));
     }
 
-    /// When the first purchase requested after the kill was acknowledged; `None` if there was none.
+    /// Waits for the first purchase that was requested after the leader was killed, and returns
+    /// when it was acknowledged. `None` if the sale ends without one.
     pub(super) async fn first_after_kill(&self) -> Option<Instant> {
         let (mut first, mut closed) = (self.first_after_kill.subscribe(), self.closed.subscribe());
         tokio::select! {
@@ -195,7 +196,8 @@ impl Sale {
         self.purchases()
     }
 
-    /// Notes a purchase that was requested at `sent_at`, in case it is the first after the kill.
+    /// Stores `answered_at` as the end of the outage if this is the first acknowledged purchase
+    /// that was sent after the leader was killed. Otherwise does nothing.
     pub(super) fn note_purchase(&self, sent_at: Instant, answered_at: Instant) {
         let after_kill = self.killed.get().is_some_and(|killed| sent_at > killed);
         if after_kill && self.first_after_kill.borrow().is_none() {

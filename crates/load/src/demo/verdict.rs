@@ -172,7 +172,8 @@ fn compare(
 }
 
 impl Verdict {
-    /// Adds what became of orders that were not paid, and of the line.
+    /// Adds to the report the counts of declined and abandoned orders, of buyers who joined or were
+    /// served from the waitlist, and how far the test clock was advanced.
     pub(super) fn add_line(&mut self, sale: &Sale, moved_seconds: u64) {
         let tally = sale.tally.borrow();
         self.facts.extend([

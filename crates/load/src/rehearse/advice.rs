@@ -117,6 +117,7 @@ pub(super) fn findings(
     findings
 }
 
+/// Returns the finding that blames password hashing for the wait at `stage`.
 fn hashing(stage: Stage) -> Finding {
     Finding {
         stage,
@@ -131,6 +132,7 @@ fn hashing(stage: Stage) -> Finding {
     }
 }
 
+/// Returns the finding that no buyer got through `stage`.
 fn failure(stage: Stage) -> Finding {
     Finding {
         stage,
@@ -141,6 +143,7 @@ fn failure(stage: Stage) -> Finding {
     }
 }
 
+/// Returns the finding that blames this machine's CPU and disk for the wait at `stage`.
 fn machine(stage: Stage) -> Finding {
     Finding {
         stage,
@@ -183,7 +186,8 @@ impl Service<'_> {
         lowest.map_or_else(|| machine(stage), |(_, finding)| finding)
     }
 
-    /// Its rate limit is the cause. The nodes' own should be the same.
+    /// Returns the finding that blames this service's rate limit. It advises asking for a higher
+    /// limit, and keeping the nodes' rate setting equal to it.
     fn rate_limit(&self, stage: Stage, explanation: String) -> Finding {
         let (name, flag) = (self.name.replace("The ", "the operator of the "), self.flag);
         let ask = format!(
@@ -202,18 +206,21 @@ impl Service<'_> {
         Finding { stage, cause: Cause::RateLimit, explanation, advice, setting: setting.cloned() }
     }
 
+    /// Checks whether the busiest endpoint's peak rate was at least 80 % of `per_second`.
     fn is_reached(&self, per_second: f64) -> bool {
         real(self.traffic.total().per_second_max) >= REACHED * per_second
     }
 
-    /// Its own limit in buyers a second, if that was reached.
+    /// Returns this service's rate limit in buyers a second, with a finding that blames it. `None`
+    /// if there is no limit, or traffic stayed well below it.
     fn at_its_limit(&self, stage: Stage) -> Option<(f64, Finding)> {
         let limit = self.speed.limit(self.calls).filter(|limit| self.is_reached(*limit))?;
         let explanation = format!("{}'s rate limit allows {limit} buyers a second.", self.name);
         Some((limit, self.rate_limit(stage, explanation)))
     }
 
-    /// The settings whose limits were reached, in buyers a second.
+    /// Returns, for each rate or concurrency setting of the nodes that traffic reached, the buyers
+    /// a second that it allows and a finding that blames it.
     fn at_our_limits(&self, stage: Stage) -> Vec<(f64, Finding)> {
         let Self { call, .. } = self;
         let finding = |key: &String, explanation, value: u32| Finding {

@@ -79,6 +79,7 @@ impl Site {
         self.counts.set(counts);
     }
 
+    /// Adds one winner's page load times and refused requests to those of all winners.
     pub(super) fn add_winner(&self, log: Log) {
         let mut all = self.winners.borrow_mut();
         all.loads.extend(log.loads);
@@ -120,7 +121,8 @@ impl Page {
         Form::find(&self.text, mark).ok_or_else(|| format!("{}: no form for {mark}", self.label()))
     }
 
-    /// The seconds in an attribute.
+    /// Parses the page's first HTML attribute called `name` as seconds; `None` if missing or
+    /// invalid.
     pub(super) fn seconds(&self, name: &str) -> Option<u32> {
         attribute(&self.text, name)?.parse().ok()
     }
@@ -175,7 +177,9 @@ impl Browser {
         }
     }
 
-    /// Repeats a request until the response is definite, which may be never.
+    /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
+    /// `retried` with each reason, and counts the node's refusals of GETs and order forms in the
+    /// log.
     async fn insist(
         &mut self,
         path: &str,
@@ -198,7 +202,8 @@ impl Browser {
         }
     }
 
-    /// Sends one request. A form goes to its own action.
+    /// Posts `form` to its action, or without a form gets `path`. Stores cookies, but neither
+    /// retries nor follows redirects.
     pub(super) async fn attempt(
         &mut self,
         path: &str,
@@ -209,6 +214,8 @@ impl Browser {
         nodes.attempt(self.number, request.as_bytes(), |response| self.read(path, response)).await
     }
 
+    /// Returns the raw HTTP request, with cookies, that posts `form`, or without a form gets
+    /// `path`.
     pub(super) fn request(&self, path: &str, form: Option<&Form>) -> String {
         let cookies: Vec<_> =
             self.cookies.iter().map(|(name, it)| format!("{name}={it}")).collect();
@@ -222,6 +229,7 @@ impl Browser {
         )
     }
 
+    /// Stores a response's cookies and decodes it as a page. The bodies of assets are discarded.
     fn read(&mut self, path: &str, response: &Response<'_>) -> Page {
         let cookies = response.headers("set-cookie");
         for (name, value) in cookies.filter_map(|it| it.split(';').next()?.split_once('=')) {

@@ -24,9 +24,10 @@ pub(super) trait Way {
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String>;
     async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String>;
     async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String>;
-    /// What is left to do before the opening, as the stage that [`Stage::all`] has for this way.
+    /// Takes the last step before the opening: an API buyer logs in if needed, and a browser loads
+    /// the sale's page. `None` if that fails.
     async fn prepare(&mut self, email: &str) -> Option<()>;
-    /// Returns the id of the order, or `None` if it is sold out.
+    /// Orders one unit. Returns the id of the order, or `None` if the sale is sold out.
     async fn order(&mut self) -> Result<Option<String>, String>;
     /// Enters the draw. Returns the id of the entry.
     async fn enter(&mut self) -> Result<String, String>;
@@ -37,7 +38,8 @@ pub(super) trait Way {
         None
     }
     async fn choose_provider(&mut self, order_id: &str) -> Result<Checkout, String>;
-    /// Returns whether the order is paid; `false` if the payment was declined.
+    /// Confirms the authorized payment to the shop. Returns `true` if the order is paid, and
+    /// `false` if the payment was declined.
     async fn confirm(&mut self, checkout: &Checkout, agreed: Confirmation) -> Result<bool, String>;
 }
 
@@ -92,6 +94,8 @@ impl<W: Way> Buyer<W> {
         true
     }
 
+    /// Creates the buyer's account if the plan has accounts, and then logs in or loads the sale's
+    /// page. `None` if a stage fails.
     async fn get_ready(&mut self) -> Option<()> {
         let (Crowd { plan, timeline, mail, .. }, email) = (&*self.crowd, address_of(self.number));
         if plan.has_accounts {
@@ -109,7 +113,8 @@ impl<W: Way> Buyer<W> {
         self.way.prepare(&email).await
     }
 
-    /// Orders at the opening. `None` if that failed, and `Some(None)` if it is sold out.
+    /// Waits for the opening, orders, and returns the order id. `Some(None)` means sold out, and
+    /// `None` that ordering failed or the buyer is not ready.
     async fn race(&mut self, is_ready: bool) -> Option<Option<String>> {
         let Crowd { plan, sale, timeline, .. } = &*self.crowd;
         let opened = sale.open(plan.reaction(self.number)).await;
@@ -122,7 +127,8 @@ impl<W: Way> Buyer<W> {
             .await
     }
 
-    /// Enters the draw, and waits for its result.
+    /// Enters the draw, waits for its result, and returns the order id. `Some(None)` means that the
+    /// buyer lost, and `None` that a step failed or the buyer is not ready.
     async fn try_luck(&mut self, is_ready: bool) -> Option<Option<String>> {
         let Crowd { plan, sale, timeline, .. } = &*self.crowd;
         sale.entering.wait(plan.reaction(self.number)).await;
@@ -144,13 +150,15 @@ impl<W: Way> Buyer<W> {
         timeline.pass(Stage::Order, result).await
     }
 
-    /// Returns the buyer's place among the winners.
+    /// Adds this buyer and their order to the list of winners, and returns their index in it.
     fn has_won(&self, order_id: String) -> usize {
         let mut winners = self.crowd.winners.borrow_mut();
         winners.push(Winner { buyer: self.number, order_id, ..Winner::default() });
         winners.len() - 1
     }
 
+    /// Authorizes and confirms a payment, and records the outcome at index `winner` of the winners.
+    /// A decline is an error.
     async fn pay(
         &mut self,
         winner: usize,

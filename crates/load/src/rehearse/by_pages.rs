@@ -43,11 +43,14 @@ impl ByPages {
         if self.page.status == 200 { Ok(()) } else { Err(self.page.label()) }
     }
 
-    /// Hands in how a winner's pages were served, from the click on.
+    /// Adds this browser's page load times and refused requests, since it ordered or fetched the
+    /// draw's result, to the statistics of all winners.
     pub(super) fn report_as_winner(self) {
         self.browser.site.add_winner(self.browser.log);
     }
 
+    /// Starts the background event stream or polling of the current page, replacing any earlier
+    /// one.
     fn keep_open(&mut self) {
         self.tab = Some(Tab::keep(&self.browser.site, self.browser.number, &self.page));
     }
@@ -62,7 +65,8 @@ impl ByPages {
         self.page = self.browser.submit(form, &self.crowd.retries(stage)).await;
     }
 
-    /// The id in the address of the page, if that begins with `folder`.
+    /// Returns the current page's path after the prefix `folder`. Fails with the page's status and
+    /// error code if the prefix differs or the status is not 200.
     fn id_in(&self, folder: &str) -> Result<String, String> {
         let id = self.page.path.strip_prefix(folder).filter(|_| self.page.status == 200);
         id.map(str::to_owned).ok_or_else(|| self.page.label())
@@ -80,7 +84,7 @@ impl Way for ByPages {
         if self.page.status == 200 { Ok(()) } else { Err(self.page.label()) }
     }
 
-    /// The form also logs in.
+    /// Submits the sign-up form with the mailed code, which also logs the buyer in.
     async fn sign_up(&mut self, _email: &str, code: &str) -> Result<(), String> {
         let name = format!("Buyer {}", self.browser.number);
         let typed = [("code", code), ("name", &name), ("phone", PHONE), ("password", PASSWORD)];
@@ -136,7 +140,8 @@ impl Way for ByPages {
         self.id_in("/orders/").map(Some)
     }
 
-    /// After a draw, losers stay in the waiting room. Others go back, and click again.
+    /// Keeps a loser on the site until all buyers are finished: waiting after a draw, and otherwise
+    /// reloading and ordering again. Returns the order id if such a retry succeeds.
     async fn linger(&mut self) -> Option<String> {
         loop {
             rest(AGAIN_SECONDS).await;

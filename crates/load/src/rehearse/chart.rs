@@ -87,6 +87,7 @@ pub(super) fn page(report: &Report) -> String {
     page.into_string()
 }
 
+/// Draws an SVG chart of how many buyers were waiting and done at each stage over time.
 fn flow(report: &Report) -> Markup {
     let stages = report.stages();
     let last = |stage: &Summary| {
@@ -135,7 +136,8 @@ fn flow(report: &Report) -> Markup {
     }
 }
 
-/// The area below the count of `times` so far.
+/// Returns the SVG polygon points for the cumulative count of the sorted `times`. The full height
+/// stands for `buyers`, and the full width for `end` seconds.
 fn area(times: &[f64], buyers: usize, end: f64) -> String {
     let point = |point| {
         let share = f64::from(point) / f64::from(POINTS);

@@ -75,6 +75,7 @@ impl Evidence {
         checks
     }
 
+    /// Returns a violation for each stage and reason for which buyers failed.
     fn buyers(&self) -> Vec<String> {
         let mut violations = Vec::new();
         for Summary { stage, failures, .. } in &self.stages {
@@ -86,6 +87,8 @@ impl Evidence {
         violations
     }
 
+    /// Returns violations for stock that does not add up or match the paid orders, for selling out
+    /// early, and for surplus, missing or duplicate orders.
     fn stock(&self) -> Vec<String> {
         let units = self.units;
         let paid: u64 = self.orders.values().filter(|it| it.is_paid()).map(|it| it.units).sum();
@@ -120,6 +123,7 @@ impl Evidence {
         violations
     }
 
+    /// Returns violations for winners' orders that are not paid, grouped by status.
     fn paid(&self) -> Vec<String> {
         let mut unpaid: BTreeMap<String, Vec<&String>> = BTreeMap::new();
         for winner in &self.winners {
@@ -131,6 +135,8 @@ impl Evidence {
         unpaid.into_iter().filter_map(|(what, ids)| some(&what, ids.into_iter())).collect()
     }
 
+    /// Returns violations for orders that disagree with the provider's charges, and for charges
+    /// without an order.
     fn money(&self) -> Vec<String> {
         let mut charges: BTreeMap<&String, Vec<_>> = BTreeMap::new();
         for charge in &self.books.charges {
@@ -155,6 +161,8 @@ impl Evidence {
         wrong.into_iter().filter_map(|(what, ids)| some(what, ids.into_iter())).collect()
     }
 
+    /// Returns a violation if the shop treated payments as declined that the provider did not
+    /// decline.
     fn declines(&self) -> Vec<String> {
         let told = self.winners.iter().filter(|it| it.was_told_declined).map(|it| &it.order_id);
         let stored = self.orders.iter().filter(|(_, order)| order.was_declined).map(|(id, _)| id);
@@ -163,6 +171,8 @@ impl Evidence {
         Vec::from_iter(some("declined by the shop alone", ours.difference(&theirs).copied()))
     }
 
+    /// Returns violations for invalid calls to the provider, and for webhooks that the nodes
+    /// refused.
     fn protocol(&self) -> Vec<String> {
         let line =
             |(what, count): (&String, &usize)| format!("{} with {what}", counted(*count, "call"));
@@ -174,6 +184,8 @@ impl Evidence {
         violations
     }
 
+    /// Returns violations unless each buyer got exactly one code, and one confirmation if they paid
+    /// and none otherwise.
     fn mail(&self, inboxes: &[Inbox]) -> Vec<String> {
         let is_paid = |it: &&Winner| self.orders.get(&it.order_id).is_some_and(Order::is_paid);
         let paid: BTreeSet<_> = self.winners.iter().filter(is_paid).map(|it| it.buyer).collect();
@@ -195,7 +207,7 @@ impl Evidence {
     }
 }
 
-/// One line about these orders, with one of them as an example; `None` if there are none.
+/// Formats a violation as "3 orders {what} ({first id})"; `None` if `orders` is empty.
 fn some<'a>(what: &str, mut orders: impl Iterator<Item = &'a String>) -> Option<String> {
     let example = orders.next()?;
     Some(format!("{} {what} ({example})", counted(1 + orders.count(), "order")))

@@ -25,7 +25,8 @@ pub(super) struct CodeWait {
 }
 
 impl CodeWait {
-    /// `None` if nobody asked for a code.
+    /// Works out how long the last mailed code took, and would take for the expected crowd, with
+    /// advice if that is over a minute. `None` if nobody got a code.
     pub(super) fn of(plan: &Plan, settings: &NodeSettings, stages: &[Summary]) -> Option<Self> {
         let stage = stages.iter().find(|it| it.stage == Stage::Code && it.done > 0)?;
         let (connections, delay) = (settings.number(SETTING)?, plan.mail.delay.as_secs_f64());
@@ -71,6 +72,7 @@ impl CodeWait {
     }
 }
 
+/// Formats a duration in seconds, or from two minutes on in minutes, rounded up.
 fn spoken(seconds: f64) -> String {
     if seconds < 120.0 {
         format!("{seconds:.1} s")

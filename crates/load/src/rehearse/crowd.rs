@@ -45,7 +45,7 @@ impl Crowd {
         }
     }
 
-    /// Counts the retries of a stage.
+    /// Returns a callback that counts a retry under `stage`, by its reason.
     pub(super) fn retries(&self, stage: Stage) -> impl Fn(&str) {
         move |reason| self.timeline.retried(stage, reason)
     }

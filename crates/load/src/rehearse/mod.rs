@@ -149,7 +149,8 @@ fn files_needed(plan: &Plan) -> usize {
     2 * (plan.buyers + plan.watchers).min(CONNECTIONS_MAX) + 512
 }
 
-/// Runs the drop. One with a draw runs under first come before, on a cluster of its own.
+/// Runs the rehearsal and returns its report. A plan with a draw is first run as first come, first
+/// served on a separate cluster, and the report compares both runs.
 async fn compare(plan: Plan, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
     if plan.opening == Opening::FirstCome {
         return play(Rc::new(plan), settings, json).await;
@@ -159,7 +160,8 @@ async fn compare(plan: Plan, settings: &NodeSettings, json: bool) -> anyhow::Res
     Ok(play(Rc::new(plan), settings, json).await?.compared_with(first_come))
 }
 
-/// Starts the stand-ins and the cluster, and runs the drop on them.
+/// Starts the simulated provider, mail server and cluster, runs the drop, and returns its report.
+/// Keeps the nodes' files if the drop or a check fails.
 async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
     let progress = Progress::new(&plan, json)?;
     let (provider_socket, mail_socket) = (listen()?, listen()?);
@@ -224,7 +226,8 @@ async fn sell(
     }
 }
 
-/// Runs a buyer for each of `tokens` to their end. One with a token needs no account.
+/// Runs one API buyer for each of `tokens` concurrently, until all are done. A buyer with a token
+/// needs no account. Always returns `None`, since no pages are loaded.
 async fn through_api(
     crowd: Rc<Crowd>,
     addresses: Vec<String>,

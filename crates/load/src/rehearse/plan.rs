@@ -86,7 +86,7 @@ pub enum Preset {
 }
 
 impl Preset {
-    /// An assumption: neither provider publishes how long a call takes.
+    /// Returns the assumed duration of one API call. Neither provider publishes it.
     pub const fn delay(self) -> Duration {
         match self {
             Self::Stripe => Duration::from_millis(300),
@@ -117,7 +117,8 @@ impl Preset {
         }
     }
 
-    /// Stripe creates a payment and captures it; Toss only confirms it.
+    /// Returns the number of API calls per payment: Stripe needs a create and a capture, Toss only
+    /// a confirm.
     pub(super) const fn calls_per_payment(self) -> u32 {
         match self {
             Self::Stripe => 2,
@@ -145,7 +146,8 @@ impl Plan {
         self.scripts_among(buyer + 1) > self.scripts_among(buyer)
     }
 
-    /// How long a buyer needs to click.
+    /// Returns a buyer's delay before clicking: random for a person, and zero for a script or if
+    /// the plan sets no share of scripts.
     pub(super) fn reaction(&self, buyer: usize) -> Duration {
         if self.scripts.is_none() || self.is_script(buyer) {
             return Duration::ZERO;
@@ -168,7 +170,7 @@ impl Speed {
     }
 }
 
-/// `1 node`, `3 nodes`.
+/// Formats a count with its noun in singular or plural: `1 node`, `3 nodes`.
 pub(super) fn counted(count: usize, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }

@@ -41,7 +41,7 @@ impl Progress {
         Ok(Self::Bars(Stage::all(plan).iter().map(bar).collect()))
     }
 
-    /// Prints a line; only before the first [`Self::show`].
+    /// Prints a line on stderr, except with `--json`. Call it only before the first [`Self::show`].
     pub(super) fn say(&self, text: &str) {
         if !matches!(self, Self::Nothing) {
             output::note(text);

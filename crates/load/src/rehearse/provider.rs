@@ -70,7 +70,8 @@ pub(super) struct Provider {
 }
 
 impl Provider {
-    /// Serves until the rehearsal ends, and sends its webhooks to `nodes` in turn.
+    /// Starts the simulated payment provider on `socket` in a background task. It sends its
+    /// webhooks to `nodes`, round-robin.
     pub(super) fn start(plan: &Plan, socket: TcpListener, nodes: &[String]) -> Rc<Self> {
         let provider = Rc::new(Self {
             account: RefCell::new(match plan.preset {
@@ -89,7 +90,8 @@ impl Provider {
         provider
     }
 
-    /// Does what the buyer's browser does at the provider, and returns the body of the confirmation.
+    /// Simulates entering a card in the provider's form for `order`, and sends the resulting
+    /// webhooks. Returns the confirmation to post to the shop.
     pub(super) fn authorize(
         self: &Rc<Self>,
         order: &str,
@@ -115,6 +117,7 @@ impl Provider {
         }
     }
 
+    /// Returns the provider's charges, declines, invalid calls and webhook counts, for the audit.
     pub(super) fn books(&self) -> ProviderRecords {
         let mut account = self.account.borrow_mut();
         let (mut charges, mut declined) = (Vec::new(), Vec::new());

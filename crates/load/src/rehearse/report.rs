@@ -76,7 +76,8 @@ impl Report {
         format!("{buyers}{way}, {units}{by}, {nodes}, holds of {hold}, paid with {provider}")
     }
 
-    /// A heading and a row for each run, if some buyers could be scripts.
+    /// Returns the heading and rows of a table of the units that scripts and people won in each
+    /// run. `None` if the plan sets no share of scripts.
     pub(super) fn who_won(&self) -> Option<(String, Vec<Vec<String>>)> {
         let plan = &self.plan;
         let scripts = plan.scripts.map(|_| plan.scripts_among(plan.buyers))?;
@@ -273,6 +274,8 @@ impl Report {
         self.paying.map(|seconds| real(self.paid()) / seconds)
     }
 
+    /// Returns the payment rate as a fraction of what the provider's rate limits allow; `None`
+    /// without a limit or a payment.
     fn share_of_limit(&self) -> Option<f64> {
         Some(self.paid_per_second()? / self.plan.payment_limit()?)
     }
@@ -285,6 +288,7 @@ impl Report {
     }
 }
 
+/// Returns the configured speed and the call counts of a simulated service as JSON.
 fn stand_in(speed: Speed, traffic: &Traffic) -> Value {
     let total = traffic.total();
     json!({

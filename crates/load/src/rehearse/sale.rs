@@ -38,8 +38,9 @@ pub(super) struct Sale {
 }
 
 impl Sale {
-    /// Creates a product and its sale. For first come by the API it is open from the start, and the
-    /// buyers keep to the opening.
+    /// Creates a product and its sale, and lengthens the shop's access tokens. A first-come sale
+    /// for API buyers is open at once, and the buyers wait for each other. Any other sale is
+    /// postponed until the buyers are ready.
     pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
         let product =
             requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
@@ -70,7 +71,8 @@ impl Sale {
         })
     }
 
-    /// Waits for the opening under first come, and then for one buyer's time to react.
+    /// Waits until all buyers are ready for a first-come sale, and then for `reaction`. If the sale
+    /// was postponed, the first caller reschedules it to open after a short countdown.
     pub(super) async fn open(&self, reaction: Duration) -> Result<(), String> {
         if !self.is_postponed {
             self.opening.wait(reaction).await;
@@ -109,6 +111,8 @@ impl Sale {
     }
 }
 
+/// Runs `work` only for the first caller with this `step`. All callers wait for it and get its
+/// result.
 async fn once(step: &Step, work: impl AsyncFnOnce() -> anyhow::Result<()>) -> Result<(), String> {
     // Boxed, so that each of the waiting buyers does not carry room for the work.
     let work = || async { Box::pin(work()).await.map_err(|error| format!("{error:#}")) };
@@ -126,7 +130,7 @@ impl Start {
         Self { ready: Barrier::new(buyers), at: OnceCell::new() }
     }
 
-    /// Waits for the moment, and then for one buyer's time to react.
+    /// Waits until all buyers have called this, and then until `reaction` after that moment.
     pub(super) async fn wait(&self, reaction: Duration) {
         self.ready.wait().await;
         let at = *self.at.get_or_init(Instant::now);

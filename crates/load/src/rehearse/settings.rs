@@ -72,7 +72,8 @@ impl NodeSettings {
         self.config.show().into_iter().find(|setting| setting.key == key)?.value.parse().ok()
     }
 
-    /// A value above the present one that a node accepts, as close to `wanted` as halving finds.
+    /// Suggests a higher valid value for the setting `key`: tries `wanted`, and halves the increase
+    /// until a node would accept it. `None` if no increase is valid.
     pub(super) fn raised(&self, key: &str, wanted: u32) -> Option<u32> {
         let present = self.number(key)?;
         let steps = std::iter::successors(wanted.checked_sub(present), |step| Some(step / 2));

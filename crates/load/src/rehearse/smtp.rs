@@ -45,7 +45,8 @@ fn buyer_of(recipient: &str) -> Option<usize> {
 }
 
 impl MailServer {
-    /// Serves until the rehearsal ends.
+    /// Starts the simulated SMTP server on `socket` in a background task, with an inbox for each
+    /// buyer.
     pub(super) fn start(plan: &Plan, socket: TcpListener) -> Rc<Self> {
         let inboxes = (0..plan.buyers).map(|_| watch::Sender::default()).collect();
         let server = Rc::new(Self { meter: Meter::new(plan.mail), inboxes });
@@ -86,6 +87,7 @@ impl MailServer {
         self.meter.traffic()
     }
 
+    /// Serves one SMTP connection, delivering its messages to the buyers' inboxes.
     async fn converse(self: Rc<Self>, stream: TcpStream) -> io::Result<()> {
         stream.set_nodelay(true)?;
         let (reader, mut writer) = stream.into_split();
@@ -127,7 +129,8 @@ impl MailServer {
         Ok(())
     }
 
-    /// Returns the reply to the final dot.
+    /// Records a message's code or payment confirmation in `inbox` after the planned delay. Returns
+    /// the SMTP reply: 250, or 454 without delivering if the rate limit is exceeded.
     async fn deliver(&self, inbox: &watch::Sender<Inbox>, message: &[String]) -> &'static str {
         let Ok(_in_flight) = self.meter.admit("DATA") else {
             return "454 Throttling failure: Maximum sending rate exceeded";

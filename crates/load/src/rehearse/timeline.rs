@@ -124,7 +124,8 @@ impl Timeline {
         Self { began: Instant::now(), patience: plan.patience, records: RefCell::new(records) }
     }
 
-    /// Takes one buyer through a stage; `None` if `work` failed or took too long.
+    /// Runs one buyer's `work`, and records its duration and outcome under `stage`. `None` if it
+    /// failed or timed out.
     pub(super) async fn pass<T>(
         &self,
         stage: Stage,
@@ -168,7 +169,8 @@ impl Timeline {
         self.records.borrow().iter().map(|(stage, record)| record.summary(*stage)).collect()
     }
 
-    /// Seconds to the last payment: from the opening, or from the moment when all confirmed.
+    /// Returns the seconds until the last successful payment, counted from the opening, or with
+    /// `together` from the first confirmation. `None` if nobody paid.
     pub(super) fn paying_time(&self, together: bool) -> Option<f64> {
         let records = self.records.borrow();
         let first = records.get(if together { &Stage::Payment } else { &Stage::Order })?;

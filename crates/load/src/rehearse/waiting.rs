@@ -38,7 +38,8 @@ impl Tab {
     }
 }
 
-/// Returns when the stream is refused or ends.
+/// Subscribes to a sale's event stream and discards events until it ends. `None` if the stream
+/// could not be opened.
 async fn listen(browser: &Browser, sale: &str) -> Option<()> {
     let site = &browser.site;
     let _file = site.streams.try_acquire().ok()?;
@@ -51,6 +52,8 @@ async fn listen(browser: &Browser, sale: &str) -> Option<()> {
     Some(())
 }
 
+/// Gets `path` forever, at first about every `seconds`, then at the interval that the node names.
+/// Backs off after failures.
 async fn poll(browser: &mut Browser, path: &str, mut seconds: u32) {
     loop {
         rest(seconds).await;

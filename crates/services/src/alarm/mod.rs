@@ -77,8 +77,9 @@ pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
     find(node, cluster, now).iter().map(Raised::to_alarm).collect()
 }
 
-/// Brings the alarm `name_unreachable` in line with a probe that this node has just made. Its result may
-/// not be stored yet, and without a leader it cannot be.
+/// Sets or removes `name_unreachable` in `alarms` by this node's latest probe, whose result may not
+/// be stored yet, and without a leader cannot be. A successful probe does not clear a confirmed
+/// fault in the database.
 pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
     let is_confirmed = node.read(|rows| names::fault(rows, true)).is_ok_and(|it| it.is_some());
     // The leader may see a fault that this node cannot, such as a firewall in front of this very host.
@@ -94,10 +95,14 @@ pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
     }
 }
 
+/// Runs all alarm checks on `cluster` and the node's database, and returns those that found a
+/// problem.
 fn find(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Raised> {
     run_checks(cluster, now, |test| node.read(|rows| test(rows, now)).ok().flatten())
 }
 
+/// Runs all alarm checks and returns those that found a problem. `on_rows` runs a test against the
+/// database. For a local status, other members are skipped.
 fn run_checks(
     cluster: &ClusterStatus,
     now: Millis,

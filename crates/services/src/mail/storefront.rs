@@ -173,7 +173,8 @@ impl Storefront {
         self.seller.legal_name.as_ref().unwrap_or(&self.name)
     }
 
-    /// Where this token resets a password.
+    /// Returns the password reset URL for `token`: on the storefront if its address is known, or
+    /// else from the configured reset URL. `None` if neither is set.
     pub(super) fn reset_link(&self, token: &str) -> Option<String> {
         let ours = self.url.as_ref().map(|url| format!("{url}{RESET_PATH}{token}"));
         ours.or_else(|| self.reset_url.with(token))

@@ -88,7 +88,7 @@ impl Books for Stripe {
         }
     }
 
-    /// A key belongs to the account, whatever the endpoint.
+    /// Returns an empty scope, since idempotency keys are shared by all endpoints of the account.
     fn key_scope(&self, _: &Request) -> String {
         String::new()
     }

@@ -136,7 +136,9 @@ pub fn signature(seconds: i64, body: &str, secret: &str) -> String {
 }
 
 impl Stripe {
-    /// The bank sets the money aside. Returns whether the intent was waiting for that.
+    /// Simulates the bank's authorization: moves the intent to `requires_capture`, creates its
+    /// charge and publishes the events. Returns `false` and does nothing unless it awaited a
+    /// payment method.
     pub fn authorize(&mut self, id: &str) -> bool {
         let intent = self.intents.get_mut(id).expect("a known intent");
         if intent.status != "requires_payment_method" {
@@ -151,7 +153,8 @@ impl Stripe {
         true
     }
 
-    /// The bank declines the card in Stripe's form.
+    /// Marks an intent as declined, as when the bank refuses the card in Stripe's form, and
+    /// publishes the event.
     pub fn decline(&mut self, id: &str) {
         self.intents.get_mut(id).expect("a known intent").is_declined = true;
         self.publish("payment_intent.payment_failed", &self.intent_json(id));
@@ -208,7 +211,8 @@ impl Stripe {
         self.publish(kind, &self.dispute_json(id));
     }
 
-    /// A charge can be refunded during an inquiry and after a dispute that was won.
+    /// Checks that no dispute blocks a refund of the intent `id`: there is none, it is only an
+    /// inquiry, or it was won.
     fn is_refundable(&self, id: &str) -> bool {
         self.disputes
             .get(id)

@@ -12,7 +12,8 @@ fn with_nulls(mut object: Value, names: &str) -> Value {
     object
 }
 
-/// The id of another object that belongs to an intent.
+/// Derives the id of a related object, such as a charge, by replacing `pi` in an intent's id with
+/// `prefix`.
 pub(super) fn sibling(prefix: &str, intent: &str) -> String {
     intent.replacen("pi", prefix, 1)
 }
@@ -71,7 +72,8 @@ impl Stripe {
         )
     }
 
-    /// A charge has the metadata of its intent. Its `refunds` are only there when expanded.
+    /// Returns the charge of the intent `id` as JSON, with the intent's metadata. Omits `refunds`,
+    /// which appear only when expanded.
     pub(super) fn charge_json(&self, id: &str) -> Value {
         let (intent, refunded) = (&self.intents[id], self.refunded(id));
         let params = &intent.params;
@@ -96,7 +98,7 @@ impl Stripe {
         )
     }
 
-    /// A refund has only the metadata that it was created with.
+    /// Returns the account's `nth` refund as JSON, with only the metadata that it was created with.
     pub(super) fn refund_json(&self, nth: usize) -> Value {
         let refund = &self.refunds[nth];
         let mut object = json!({
@@ -120,7 +122,7 @@ impl Stripe {
         )
     }
 
-    /// A dispute has none of the shop's metadata.
+    /// Returns the dispute of the intent `id` as JSON. It has none of the shop's metadata.
     pub(super) fn dispute_json(&self, id: &str) -> Value {
         let (intent, dispute) = (&self.intents[id], &self.disputes[id]);
         let evidence = with_nulls(

@@ -62,7 +62,7 @@ impl Books for Toss {
         }
     }
 
-    /// Events of payments are not signed.
+    /// Returns only the header with the time of sending, since Toss does not sign payment events.
     fn webhook_headers(&self, _: &str) -> Vec<(&'static str, String)> {
         vec![("tosspayments-webhook-transmission-time", korean_time(self.now))]
     }
@@ -94,7 +94,8 @@ impl Books for Toss {
         request.body.clone()
     }
 
-    /// Toss does not compare the bodies.
+    /// Returns `None`: Toss replays the response for a reused idempotency key without comparing
+    /// bodies.
     fn key_reuse_error(&self) -> Option<Response> {
         None
     }

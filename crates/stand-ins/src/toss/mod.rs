@@ -93,14 +93,15 @@ impl Toss {
         self.payments.get_mut(key).expect("a known payment")
     }
 
-    /// Takes money without the shop. Gives the payment key.
+    /// Creates and approves a payment without any call from the shop. Returns the payment key.
     pub fn charge(&mut self, order_id: &str, amount: i64) -> String {
         let key = self.authenticate(order_id, amount).expect("a valid order id");
         self.approve(&key);
         key
     }
 
-    /// The card is charged, or the deposit arrives.
+    /// Marks a payment as paid in full (`DONE`), as when the card is charged or the deposit
+    /// arrives. Records the transaction and its event.
     pub fn approve(&mut self, key: &str) {
         let now = korean_time(self.now);
         let payment = self.payment(key);

@@ -73,6 +73,8 @@ async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup
     })
 }
 
+/// Renders a checklist item with what is missing and where to fix it. The mail item has a test form
+/// with the recipient `to`.
 fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
     let (title, remedy) = title_and_remedy(v, &item.name);
     html! {
@@ -135,6 +137,7 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
     }
 }
 
+/// Returns the translated text of a finding, or the API's advice if its code is unknown.
 fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
     match &*finding.code {
         "provider" => text!(v, "checklist-no-provider"),

@@ -73,7 +73,8 @@ async fn invitations(v: &Visit) -> Markup {
     } }
 }
 
-/// Asks all members. Without a leader, when the page matters most, it falls back to this node's view.
+/// Fetches the cluster's status from all members. On an error or a timeout, as without a leader,
+/// when the page matters most, returns this node's own view.
 pub(super) async fn read(v: &Visit) -> Result<ClusterBody, PageError> {
     match tokio::time::timeout(TIMEOUT, v.send(op::get_cluster().linearizable())).await {
         Ok(Ok(cluster)) => Ok(cluster),

@@ -167,7 +167,7 @@ pub fn console_form_fields(method: &Method, path: &str) -> Option<Vec<&'static s
     Some(fields.iter().filter_map(|field| field.0.split('.').next()).collect())
 }
 
-/// Exports and imports.
+/// Renders the staff page with the export and import forms.
 async fn files(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     Ok(titled(&word(v, "files"), &html! { (export::forms(v)) (import::forms(v)) }))
@@ -179,7 +179,8 @@ async fn require_staff(v: &Visit) -> Result<(), PageError> {
     v.send(op::list_all_orders().query("limit", 1).local()).await.map(drop)
 }
 
-/// Reads a part of a page that not every role may see.
+/// Sends an API request for a part of a page that not every role may see. `None` if permission is
+/// denied.
 async fn if_allowed<T: DeserializeOwned>(
     v: &Visit,
     request: Request<T>,
@@ -279,7 +280,8 @@ fn more<T>(v: &Visit, list: &List<T>, kept: &str) -> Markup {
     }
 }
 
-/// A search box, and a filter by one of some words.
+/// Renders a search form: a text box for the query parameter `name`, and a drop-down of `words` for
+/// the parameter `filter`.
 fn search(v: &Visit, (name, label): (&str, &str), (filter, words): (&str, &[&str])) -> Markup {
     let chosen = v.query_param(filter).unwrap_or_default();
     html! {
