@@ -66,7 +66,7 @@ impl NodeProcess {
 
     /// Deletes the node's PID file, ignoring errors. After the node's exit, another program may get
     /// the same process id.
-    fn forget_id(&self) {
+    fn remove_pid_file(&self) {
         drop(std::fs::remove_file(self.id_file()));
     }
 }
@@ -197,7 +197,7 @@ impl LocalCluster {
         for (at, node) in self.nodes.iter_mut().enumerate() {
             if let Some(status) = node.child.as_mut().map(Child::try_wait).transpose()?.flatten() {
                 node.child = None;
-                node.forget_id();
+                node.remove_pid_file();
                 ended.push((at, status));
             }
         }
@@ -361,7 +361,7 @@ impl Drop for LocalCluster {
                 // An error means that it has already exited.
                 drop(child.kill());
                 drop(child.wait());
-                node.forget_id();
+                node.remove_pid_file();
             }
         }
     }

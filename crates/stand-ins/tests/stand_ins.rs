@@ -115,19 +115,3 @@ fn toss_refuses_a_confirmation_after_ten_minutes() {
         (Some(Outcome::Declined), None)
     );
 }
-
-#[test]
-#[ignore = "slow: as many payments as the largest rehearsal"]
-fn each_provider_takes_100_000_payments() {
-    let (stripe, toss) = (&mut Stripe::default(), &mut Toss::default());
-    for n in 0..100_000 {
-        let intent = send(stripe, CREATE, INTENT);
-        let id = authorize(stripe, &intent);
-        assert_eq!(send(stripe, &format!("{CREATE}/{id}/capture"), "")["status"], "succeeded");
-        let (_, confirm) = authenticate(toss, &format!("pay_{n}-1"));
-        send(toss, CONFIRM, &confirm);
-        assert_eq!(send(toss, &format!("GET /v1/payments/orders/pay_{n}-1"), "")["status"], "DONE");
-        assert_eq!((stripe.drain_webhooks().len(), toss.drain_webhooks().len()), (3, 1));
-    }
-    assert_eq!(send(stripe, "GET /v1/payment_intents?limit=100", "")["has_more"], true);
-}

@@ -148,13 +148,13 @@ impl Browser {
     /// Loads a page with its files. Calls `retried` with the reason of each retry.
     pub(super) async fn open(&mut self, path: &str, retried: &impl Fn(&str)) -> Page {
         let began = Instant::now();
-        let mut page = self.insist(path, None, retried).await;
+        let mut page = self.send_with_retries(path, None, retried).await;
         while let Some(to) = page.location.take() {
-            page = self.insist(&to, None, retried).await;
+            page = self.send_with_retries(&to, None, retried).await;
         }
         for file in html::links(&page.text, "/assets/") {
             if self.cache.insert(file.to_owned()) {
-                self.insist(file, None, retried).await;
+                self.send_with_retries(file, None, retried).await;
             }
         }
         if page.text.contains(" data-until=") {
@@ -170,7 +170,7 @@ impl Browser {
 
     /// Sends a form, and loads the page that it leads to.
     pub(super) async fn submit(&mut self, form: Form, retried: &impl Fn(&str)) -> Page {
-        let mut page = self.insist(&form.action.clone(), Some(form), retried).await;
+        let mut page = self.send_with_retries(&form.action.clone(), Some(form), retried).await;
         match page.location.take() {
             Some(to) => self.open(&to, retried).await,
             None => page,
@@ -180,7 +180,7 @@ impl Browser {
     /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
     /// `retried` with each reason, and counts the node's refusals of GETs and order forms in the
     /// log.
-    async fn insist(
+    async fn send_with_retries(
         &mut self,
         path: &str,
         mut form: Option<Form>,
