@@ -273,9 +273,9 @@ async fn await_certificate(
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Waits up to `OPEN_TIME` for the shop's DNS names to get their certificates and answer over
-/// HTTPS. Fails if the primary name then answers over HTTP but not HTTPS. Any other problem, such
-/// as one with `www.`, is printed as a warning.
+/// Waits up to `OPEN_TIME` while any DNS name of the shop has a certificate on order, or answers
+/// over HTTP but not HTTPS. Fails if the primary name still answers only over HTTP, and warns of
+/// other problems. Does nothing if the names cannot be listed.
 async fn await_names(client: &Client) -> anyhow::Result<()> {
     // Port 80 shows that this host can reach the address, so browsers will fail at the other port too.
     let is_closed = |name: &NameBody| {

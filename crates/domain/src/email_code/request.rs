@@ -111,7 +111,8 @@ impl Request<'_> {
         }
     }
 
-    /// Returns whether the request asks for the sign-in code of an existing account.
+    /// Returns whether the request is for the sign-in code of an existing account, and that code
+    /// will be mailed.
     fn is_sign_in_of_account(&self) -> bool {
         self.command.purpose == CodePurpose::SignIn && self.owner.is_some() && self.is_sent()
     }

@@ -144,9 +144,9 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// Returns a fault if two columns that could both supply the same field have different numbers in
-/// this row. Each of `rivals` is a field's name, the position of the chosen column, and that of the
-/// other.
+/// Returns a fault if two columns that could supply the same field differ in this row, compared as
+/// text without a trailing `.00`. Each of `rivals` is a field's name, the position of the chosen
+/// column, and that of the other. The other cell is ignored if it has no digit or is a price of 0.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,

@@ -195,8 +195,8 @@ impl Shared {
         bar.set_message(format!("{stage}, {answers} answers"));
     }
 
-    /// Counts a response as a success or a miss and under its label, and records its latency since
-    /// `due`.
+    /// Counts a response under its label, and records its latency since `due`. A status below 300
+    /// updates the time of the last success, and any other counts as a miss.
     fn record(&self, status: u16, body: &[u8], due: Instant) {
         let now = Instant::now();
         if status < 300 {

@@ -17,7 +17,8 @@ pub(super) struct Tab {
 }
 
 impl Tab {
-    /// Keeps the page of a sale, or a waiting room, open in the browser with this number.
+    /// Spawns a task that listens and polls as `page` would if it were left open in browser
+    /// `number`. Dropping the `Tab` stops the task.
     pub(super) fn keep(site: &Rc<Site>, number: usize, page: &Page) -> Self {
         let mut browser = Browser::new(Rc::clone(site), number, None);
         let sale = attribute(&page.text, "data-sale");

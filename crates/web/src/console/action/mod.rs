@@ -47,8 +47,10 @@ pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -
     render(v, path, next, &html! {}, values)
 }
 
-/// Renders an action's button with the extra inputs `given` and the initial `values`, or nothing if
-/// it is unavailable. Prices are in the `currency` of `values`, or else in the shop's.
+/// Renders the form of the action that posts to `path`, or nothing if the visitor may not use it.
+/// `next` is the page to return to, `given` holds extra inputs, and `values` the initial values.
+/// Prices are in the `currency` of `values`, or else in the shop's. Panics if the action is
+/// unknown.
 pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
     let action = action(v.locale, path).expect("pages offer listed actions");
     if !action.is_offered(v) {

@@ -28,8 +28,8 @@ fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
     v.offer_url(&format!("{}/ready", url::page_of(offer.id)), variant)
 }
 
-/// Renders the button that lets a buyer log in ahead of a sale. It is shown in the last hour, when
-/// it is too late for a reminder.
+/// Renders the button that lets a buyer log in ahead of a sale. Callers use it in the last hour,
+/// when it is too late for a reminder.
 pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         a.button.big data-prepare href=(ready_url(v, offer, offer.chosen().map(|it| it.id)))
