@@ -215,10 +215,11 @@ fn the_manual_is_printed_without_a_node_or_a_checkout() {
         "runbook/shop-lost",
         "shop-lost",
         "../runbook/shop-lost.md#steps",
-        "https://shop.example/manual/runbook/shop-lost",
+        "https://shop.example/manual/runbook/shop-lost?from=mail",
     ] {
         assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/shop-lost.md"));
     }
+    assert!(stdout(&manual("/docs/errors#sold_out")).contains("### `sold_out`"));
     assert!(stdout(&manual("--quiet")).lines().any(|name| name == "runbook/shop-lost"));
     for (name, advice) in
         [("gone", "lists them"), ("events", "reference/events"), ("sale.png", "in a browser")]

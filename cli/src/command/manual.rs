@@ -37,7 +37,9 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
 /// Finds a file by its full name, or by the end of its path, as links between pages give it. The error is
 /// a message for the user.
 fn find(wanted: &str) -> Result<&'static File, String> {
-    let link = wanted.split('#').next().unwrap_or_default().trim_start_matches("../");
+    let link = wanted.split(['#', '?']).next().unwrap_or_default().trim_start_matches("../");
+    // The `type` of a problem document names the page of error codes by its other URL.
+    let link = if link.ends_with("/docs/errors") { "reference/errors" } else { link };
     if let Some(file) = File::find(link) {
         return Ok(file);
     }

@@ -112,6 +112,7 @@ fn errors_page(markdown: &str) -> String {
     let mut page = String::from(concat!(
         r#"<!DOCTYPE html><html lang="en"><head><meta charset="utf-8">"#,
         r#"<meta name="viewport" content="width=device-width, initial-scale=1">"#,
+        r#"<meta name="robots" content="noindex">"#,
         r#"<title>Error codes</title><link rel="icon" href="data:,">"#,
         r#"<link rel="stylesheet" href="/docs/errors.css"></head><body>"#,
     ));

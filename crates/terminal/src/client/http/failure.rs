@@ -59,7 +59,7 @@ pub(super) fn unreachable(node: &str, error: &(dyn std::error::Error + 'static))
     if kind == Some(io::ErrorKind::ConnectionRefused) {
         return format!(
             "cannot connect to {node}: no node is running there; start one with `firstcome serve`, \
-             or choose another with --url"
+             or choose another with --url\n  if a real shop is down, read `firstcome manual runbook` first"
         );
     }
     let cause = causes.last().map(ToString::to_string).unwrap_or_default();
