@@ -20,6 +20,9 @@ pub(super) fn help_link(v: &Visit) -> Markup {
         ["orders", _, "transfers" | "transfer-reversals"] => "/manual/sell/transfers",
         ["month"] => "/manual/sell/csv#transactions-and-the-month",
         ["orders" | "packing-slips", ..] => "/manual/sell/orders",
+        ["payments"] if v.query_param("attention").is_some_and(|it| it == "owed") => {
+            "/manual/sell/transfers"
+        }
         ["payments", ..] => "/manual/sell/payments",
         ["files" | "imports" | "exports", ..] => "/manual/sell/csv",
         ["outbox", ..] => "/manual/sell/mail",
