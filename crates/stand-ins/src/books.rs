@@ -30,7 +30,8 @@ pub trait Books: Send + 'static {
     fn key_life_seconds(&self) -> i64;
     /// The namespace of a request's idempotency key. Equal keys in different ones are unrelated.
     fn key_scope(&self, request: &Request) -> String;
-    /// A text that is the same for a request and its retries, and differs for other requests.
+    /// Returns a text that is the same for a request and its retries, and differs for other
+    /// requests with the same `key_scope`.
     fn fingerprint(&self, request: &Request) -> String;
     /// The error for using an idempotency key for a different request; `None` if the provider
     /// replays the first response anyway.

@@ -223,7 +223,8 @@ impl SmtpTransport {
 
     /// Classifies a refused recipient as per-message or relay-wide, by sending `RCPT TO` for an
     /// address that the server has accepted before. That address gets no mail, because the
-    /// transaction is abandoned.
+    /// transaction is abandoned. Returns `error` unchanged if its cause is already clear, or no
+    /// other address was accepted yet.
     async fn classify_refusal(
         &self,
         connection: &mut AsyncSmtpConnection,

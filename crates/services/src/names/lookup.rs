@@ -14,8 +14,9 @@ pub fn is_local(name: &str) -> bool {
     name.rsplit('.').next() == Some("localhost")
 }
 
-/// Resolves a name, bypassing loopback entries in `/etc/hosts`. The result is empty if the name has
-/// no records, or DNS does not respond. `hosts` are the addresses of the shop's own hosts.
+/// Resolves a name, bypassing loopback entries in `/etc/hosts`, except for `localhost` names and
+/// for a trial on one machine without DNS records. The result is empty if the name has no records,
+/// or DNS does not respond. `hosts` are the addresses of the shop's own hosts.
 pub async fn addresses_of(name: &str, hosts: &[IpAddr]) -> BTreeSet<IpAddr> {
     let found = resolve(name).await;
     if is_local(name) || !found.iter().any(IpAddr::is_loopback) {

@@ -69,7 +69,7 @@ async fn member_addresses(node: &Node) -> Vec<IpAddr> {
 }
 
 /// Stores the cluster's initial list of the shop's DNS names from this node's settings, unless
-/// there is a list. Returns whether the list exists afterwards.
+/// there is a list or the settings have no name. Returns whether the list exists afterwards.
 pub async fn create_list(site: &Site, node: &Node) -> bool {
     if node.read(|rows| rows.get::<ShopNames>(())).is_ok_and(|it| it.is_some()) {
         return true;
@@ -98,7 +98,8 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
 
 /// Probes all of the shop's DNS names for `doctor`, and returns the findings. Stores newly reached
 /// addresses, and a new fault so that the leader rechecks it at once. On the leader, also clears a
-/// fault that is gone. Returns `None` if there is nothing to probe, or on a timeout.
+/// fault that is gone. Stores nothing without a leader or `Feature::Names`. Returns `None` if the
+/// shop has no names, this node should not probe (see `is_active`), or the probes time out.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     let names =
         node.read(|rows| site.names(rows)).ok().flatten().filter(|_| is_active(site, node))?;
@@ -134,7 +135,7 @@ fn is_active(site: &Site, node: &Node) -> bool {
 
 /// Periodically checks that the shop's DNS names lead to this shop, and stores newly reached
 /// addresses. The leader also stores a fault after repeated failures, and clears it on recovery.
-/// Never returns.
+/// While `is_active` is false, nothing is probed, and the leader clears any fault. Never returns.
 pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
     let (mut probed_at, mut probed_for) = (Millis::default(), None);
     // Whether the previous probe has failed, and whether all members served at that time.
@@ -190,7 +191,8 @@ async fn all_members_serve(node: &Node) -> bool {
     node.poll_members().await.members.iter().all(serves)
 }
 
-/// Stores the addresses that have answered this node for the first time.
+/// Stores the addresses at which this node has reached the shop for the first time. Does nothing
+/// until the list of the shop's names is stored.
 pub(crate) async fn record_reached(node: &Node, probes: &[NameProbe]) {
     let Ok(Some(names)) = node.read(|rows| rows.get::<ShopNames>(())) else { return };
     let answered = probes.iter().flat_map(|it| &it.addresses).filter(|it| it.best() == Reply::Shop);
@@ -215,7 +217,8 @@ pub(crate) async fn propose(node: &Node, action: Action) -> Option<bool> {
     Some(matches!(node.propose(Command::by_node(action)).await.ok()?.outcome, Outcome::Done(_)))
 }
 
-/// Shortens untrusted text to a single line that is safe to store and to log.
+/// Shortens untrusted text to a single line that is safe to store and to log. Every character that
+/// is not printable ASCII becomes a space.
 pub(crate) fn one_line(text: &str) -> String {
     let plain = |c: char| if c.is_ascii_graphic() { c } else { ' ' };
     text.chars().map(plain).take(PROBLEM_CHARS_MAX).collect::<String>().trim().to_owned()

@@ -141,7 +141,8 @@ impl NameProbe {
             .or_else(|| describe(address.https?, https.to_string()))
     }
 
-    /// Describes the failures of the name's addresses on both ports; `None` if there are none.
+    /// Describes the failures of the name's addresses on both ports, or says that the name does not
+    /// resolve. Returns `None` if nothing failed.
     pub fn problem(&self) -> Option<String> {
         self.describe(|_| true)
     }

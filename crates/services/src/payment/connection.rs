@@ -43,7 +43,8 @@ pub(crate) struct ProviderKeys {
 
 impl ProviderKeys {
     /// Replaces the webhook secret. The old one stays valid for three days, because events that
-    /// were signed with it may still arrive.
+    /// were signed with it may still arrive. Only the newest `FORMER_SECRETS_MAX` old secrets are
+    /// kept.
     pub(crate) fn set_webhook_secret(&mut self, secret: String, now: Millis) {
         let former = std::mem::replace(&mut self.webhook_secret, secret);
         let all = &mut self.former_webhook_secrets;
@@ -195,7 +196,8 @@ pub(crate) fn is_open(order: &Order, provider: Provider) -> bool {
         || payment.next_call().and_then(|call| payment.provider_of(call)) == Some(provider)
 }
 
-/// Returns whether the provider holds money of the order that has not been refunded.
+/// Returns whether the provider holds money of the order that is neither refunded nor covered by a
+/// pending refund.
 pub(crate) fn is_refundable(order: &Order, provider: Provider) -> bool {
     let mut captures = (0..).zip(&order.payment.captures);
     captures.any(|(at, it)| {

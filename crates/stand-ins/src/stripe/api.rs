@@ -293,7 +293,8 @@ impl Stripe {
         Ok(self.changed(id, "payment_intent.succeeded"))
     }
 
-    /// Cancels an intent whose money has not been taken, as the API and the dashboard do.
+    /// Cancels an intent whose money has not been taken, as the API and the dashboard do. Fails if
+    /// the intent is unknown, has succeeded or is already canceled.
     pub fn cancel(&mut self, id: &str) -> Result<Value, Response> {
         let intent = self.intents.get_mut(id).ok_or_else(missing)?;
         if matches!(intent.status, "succeeded" | "canceled") {

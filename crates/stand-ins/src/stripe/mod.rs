@@ -166,7 +166,7 @@ impl Stripe {
         refunds.filter(|it| !matches!(it.status, "failed" | "canceled")).map(|it| it.amount).sum()
     }
 
-    /// Somebody refunds in the dashboard.
+    /// Simulates a refund of an intent that the seller makes in Stripe's dashboard.
     pub fn refund_in_dashboard(&mut self, id: &str, amount: i64) {
         self.add_refund(id, amount, json!({}));
     }

@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 use crate::request::Request;
 
-/// The parameters in the query and in the body. Of two that conflict, the later one counts.
+/// Parses the parameters in the query and in the body into nested JSON. Of two that conflict, the
+/// later one counts, but array items are appended whatever their index.
 pub fn of(request: &Request) -> Value {
     let mut params = json!({});
     let texts = [&request.query, &request.body];

@@ -22,7 +22,7 @@ fn all() -> &'static [StoredSession] {
 }
 
 /// Returns the URLs to use without `--url`: those of the last login, or else that of a development
-/// node.
+/// node. In a development node's directory, the last login is ignored.
 pub fn default_urls() -> Vec<String> {
     last_urls().unwrap_or_else(|| vec![DEFAULT_URL.to_owned()])
 }
@@ -42,7 +42,7 @@ pub(super) fn tls_if_named(given: &ClientTls, urls: &[String]) -> Option<ClientT
 }
 
 /// Returns the TLS options for these URLs: the `given` ones, completed from a login to one of the
-/// URLs, or else from all stored logins.
+/// URLs, or else from all stored logins. Returns `given` unchanged if no URL uses HTTPS.
 pub(super) fn tls(given: &ClientTls, urls: &[String]) -> ClientTls {
     if encrypted(urls).next().is_none() {
         return given.clone();

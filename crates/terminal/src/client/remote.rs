@@ -127,7 +127,8 @@ impl Endpoint {
         Client::trusting(&logins::tls(&self.tls, urls), urls, token, self.timeout)
     }
 
-    /// Returns the node URLs: from `--url`, or else from the last login, or else the default.
+    /// Returns the node URLs: from `--url`, or else from the last login, or else the default. In a
+    /// development node's directory, the last login is ignored.
     fn urls(&self) -> Result<Vec<String>, ExitError> {
         if self.url.is_empty() {
             static NAMED: Once = Once::new();
@@ -145,8 +146,9 @@ impl Endpoint {
 }
 
 impl Remote {
-    /// Returns an authenticated client. If a token has to be generated from the master key, it has
-    /// `role` unless `--as` names another.
+    /// Returns a client that uses `--token`, the stored login or a token generated from the master
+    /// key, in that order. With none of them, the client is anonymous. `--key-file`, `--subject`
+    /// and `--as` skip the login. A generated token has `role` unless `--as` names another.
     pub fn client(&self, role: Role) -> anyhow::Result<Client> {
         self.client_as(fresh_user(), role)
     }
@@ -158,7 +160,7 @@ impl Remote {
     }
 
     /// Returns a staff client for requests with an idempotency key. Such keys are scoped to their
-    /// user, so a generated token always has the same user id.
+    /// user, so a generated token has a fixed user id, unless `--subject` names another.
     pub fn client_for_retries(&self) -> anyhow::Result<Client> {
         self.client_as(RETRYING_STAFF, Role::Admin)
     }
@@ -206,8 +208,9 @@ impl Remote {
         self.endpoint().client_with(Some(self.mint(&keys, fresh_user(), role)))
     }
 
-    /// Returns a client that acts as an order's buyer. Without a session or a token, it looks the
-    /// buyer up with the staff request `order`, and signs a token for them with the master key.
+    /// Returns a client for a request that an order's buyer makes. A session, a token, `--subject`
+    /// or `--as` is used as given. Otherwise, if there is a master key, looks the buyer up with the
+    /// staff request `order`, and signs a token for them.
     pub async fn client_of_buyer(&self, order: Request<OrderBody>) -> anyhow::Result<Client> {
         if let Some(client) = self.known()? {
             return Ok(client);
@@ -229,8 +232,8 @@ impl Remote {
         self.key_file.is_some() || self.subject.is_some() || self.as_role.is_some()
     }
 
-    /// Returns the endpoint to connect to. A command with its own credentials never defaults to the
-    /// shop of the last login, which may be production.
+    /// Returns the endpoint to connect to. A command with `--token`, `--key-file`, `--subject` or
+    /// `--as` never defaults to the shop of the last login, which may be production.
     fn endpoint(&self) -> Endpoint {
         let mut endpoint = self.endpoint.clone();
         if endpoint.url.is_empty() && (self.token.is_some() || self.generates_token()) {

@@ -8,7 +8,7 @@ use crate::exit::Exit;
 use crate::output::{self, Format};
 
 /// Sends a request, prints the response and returns the exit code. The output is JSON with
-/// `--json`, ids with `--quiet`, and otherwise the text from `human`.
+/// `--json`, ids with `--quiet` if the response has them, and otherwise the text from `human`.
 pub async fn show<T: DeserializeOwned>(
     client: &Client,
     request: impl Into<Call>,

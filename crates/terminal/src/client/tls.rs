@@ -51,9 +51,9 @@ impl ClientTls {
         Self { ca: self.ca.as_ref().or(login.ca.as_ref()).cloned(), ..client.clone() }
     }
 
-    /// Returns TLS options for a URL that no login has named. They trust the authorities of all
-    /// `logins` besides the system's, and default to the first client certificate whose files still
-    /// exist.
+    /// Returns TLS options for a URL that no login has named. Unless `--ca` is given, they trust
+    /// the authorities of all `logins` besides the system's. Unless `--cert` is given, they use the
+    /// first client certificate in `logins` whose files still exist.
     pub(super) fn beside<'l>(&'l self, logins: impl Iterator<Item = &'l Self> + Clone) -> Self {
         let has_files = |it: &&Self| it.cert.iter().chain(&it.cert_key).all(|file| file.exists());
         let mut clients = [self].into_iter().chain(logins.clone().filter(has_files));

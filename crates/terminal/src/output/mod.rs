@@ -142,7 +142,8 @@ pub fn flush_deferred() {
     }
 }
 
-/// Asks a yes/no question on the terminal, and fails unless the answer is yes.
+/// Asks a yes/no question on stderr, and fails unless the answer on stdin is yes. Stdin need not be
+/// a terminal.
 pub fn confirm(question: &str) -> anyhow::Result<()> {
     match ask(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
@@ -175,7 +176,8 @@ pub fn error(json: bool, exit: Exit, error: &anyhow::Error) {
     }
 }
 
-/// Aligns rows under their headers; numeric columns are right-aligned.
+/// Aligns rows under their headers. A column is right-aligned if each cell starts with a digit or
+/// is `-`.
 pub fn table(headers: &[&str], rows: &[Vec<String>]) -> String {
     let mut table = Table::new();
     let escaped = rows.iter().map(|row| row.iter().map(|it| escape_line(it)).collect::<Vec<_>>());

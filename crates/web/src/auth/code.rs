@@ -31,13 +31,13 @@ pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
     }
 }
 
-/// Returns the message that a sign-in code was sent, with the expected delay. It does not reveal
-/// whether the address has an account.
+/// Returns the message that a sign-in code was sent, with the expected delay if that is long enough
+/// to mention. It does not reveal whether the address has an account.
 pub(crate) fn code_sent_message(v: &Visit, email: &str) -> String {
     with_wait(v, text!(v, "auth-code-sent", email = email))
 }
 
-/// Appends the expected mail delay to `text`, if sign-in codes are queued.
+/// Appends the expected mail delay to `text`, if sign-in codes wait long enough to mention it.
 pub(super) fn with_wait(v: &Visit, text: String) -> String {
     match v.host.code_wait_seconds() {
         Some(seconds) => {

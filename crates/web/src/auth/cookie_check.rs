@@ -12,7 +12,7 @@ use crate::url;
 use crate::visit::Visit;
 
 /// Sets a test cookie, so that the next step of a login can tell whether the browser accepts
-/// cookies.
+/// cookies. Does nothing if the browser has already sent one of our cookies.
 pub(super) fn probe(v: &Visit) {
     v.cookies.lock().probe();
 }
@@ -29,8 +29,8 @@ pub(crate) fn after_login(v: &Visit, page: Page) -> Page {
     }
 }
 
-/// Serves `/login/check`: redirects onward if the browser sent a cookie, and otherwise explains
-/// that cookies are blocked.
+/// Serves `/login/check`: redirects onward if the browser sent one of our cookies, and otherwise
+/// explains that cookies are blocked.
 pub(crate) fn page(v: &Visit) -> Page {
     if v.cookies.lock().were_sent {
         return Page::Redirect(v.next());
@@ -46,7 +46,8 @@ pub(crate) fn page(v: &Visit) -> Page {
     Page::private(title, body)
 }
 
-/// Renders the warning that `header.js` shows if it cannot set a cookie.
+/// Renders the warning that `header.js` shows if it cannot set a cookie. Renders nothing if the
+/// browser has already sent one of our cookies.
 pub(super) fn warning(v: &Visit) -> Markup {
     html! { @if !v.cookies.lock().were_sent {
         div #no-cookies.refused role="alert" hidden {

@@ -66,8 +66,9 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &title, problem, &content)
 }
 
-/// Returns the title and the forms of a login. They offer sign-in by code, unless the shop has that
-/// off or the visitor wants a password.
+/// Returns the title and the forms of a login. Sign-in by code comes first, and shrinks to a link
+/// if the visitor has just submitted a password. It is left out if the shop has it off, or `next`
+/// is a console page.
 pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
     let form = html! {
         form method="post" action="/login" {

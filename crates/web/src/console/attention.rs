@@ -22,7 +22,8 @@ pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
     html! { @for it in &order.attention { " " span.state.is-failed { (word(v, format!("attention.{it}"))) } } }
 }
 
-/// Renders an alert for each reason why an order needs staff attention, with buttons to resolve it.
+/// Renders an alert for each reason why an order needs staff attention. Adds buttons to decide a
+/// withdrawal, and to acknowledge `label_outdated` and `called_off`.
 pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     let decide = |verdict: &str| {
         action::button_with(
@@ -78,7 +79,7 @@ pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders the button that acknowledges the `label_outdated` and `called_off` notices of these
-/// orders, if they have any.
+/// orders, if they have any and the visitor may acknowledge them.
 pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup {
     let informs =
         |it: &OrderConcern| matches!(it, OrderConcern::LabelOutdated | OrderConcern::CalledOff);

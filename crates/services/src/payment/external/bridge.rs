@@ -52,9 +52,9 @@ impl Bridge {
         signing::is_valid(&self.secret, headers, body, now)
     }
 
-    /// Asks the bridge to open, close, flag, release or read the external order of a payment link,
-    /// as `request.call` says, and returns that order's state. With `stays_open_for_transfer`, an
-    /// order that awaits a bank transfer is not closed.
+    /// Asks the bridge to open, close, flag or read the external order of a payment link, as
+    /// `request.call` says, and returns that order's state. `Release` only reads the order. With
+    /// `stays_open_for_transfer`, an order that awaits a bank transfer is not closed.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
         // is read first, and closed only if it is plainly open.

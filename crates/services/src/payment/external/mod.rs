@@ -131,7 +131,7 @@ impl OtherShop {
     }
 
     /// Returns advice for the seller about an error code, if the code indicates a mistake in the
-    /// setup.
+    /// setup. Always returns `None` for a bridge.
     pub(super) fn remedy(&self, code: &str) -> Option<String> {
         Some(format!("The other shop {}", self.woocommerce()?.remedy(code)?))
     }

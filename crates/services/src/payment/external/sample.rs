@@ -13,9 +13,9 @@ use super::driver::{Buyer, Cart, CartLine, SampleSale};
 
 impl SampleSale {
     /// Builds a sample order with one unit of each variant of a sale. It ships to the seller's own
-    /// country, or else to the first one that is served. Returns `None` if there is no such sale.
-    /// `makes_order` asks the checkout test to place a real test order in the external shop, and is
-    /// ignored if the total is zero.
+    /// country if that is served, or else to the first country that the shipping rules name.
+    /// Returns `None` if there is no such sale. `makes_order` asks the checkout test to place a
+    /// real test order in the external shop, and is ignored if the total is zero.
     pub fn of(rows: &impl View, id: SaleId, makes_order: bool) -> Option<Self> {
         let (sale, shop) = (rows.get::<Sale>(id)?, rows.shop());
         let (profile, currency) = (&shop.profile, sale.price.currency);

@@ -114,7 +114,8 @@ impl ProviderCall<'_> {
     }
 
     /// Returns whether the state `seen` in the other shop is already recorded for the link, so that
-    /// no log entry is needed.
+    /// no log entry is needed. With `Feature::ComparedStates`, the order's review flag must be up
+    /// to date too.
     fn is_known(&self, link: &PaymentLink, seen: &ExternalOrderState) -> bool {
         let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
         // The review of an order from level 4 may be missing or out of date.

@@ -24,7 +24,8 @@ impl Client {
 
     /// Returns the master key's token as a fallback for a session that could not be renewed, and
     /// prints a note. Only operator requests such as `doctor` get it, so that a stale login does
-    /// not lock root out of them. Other requests get `None`.
+    /// not lock root out of them. Returns `None` for other requests, or if the client has no such
+    /// token.
     pub(super) fn token_of_root(&self, request: &Call) -> Option<&str> {
         let of_root = [
             op::get_diagnosis::OPERATION,

@@ -88,7 +88,8 @@ impl WooCommerce {
         Ok(report)
     }
 
-    /// Checks that the key can read orders, and that `WooCommerce` is recent enough.
+    /// Checks that the key can read orders, and that `WooCommerce` is recent enough. A shop that
+    /// does not reveal its version passes if it can filter orders by our marker.
     async fn test_reading(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         // No order has this marker, so any result shows that the filter is missing.
         self.find_marked(permit, ORIGIN).await?;

@@ -86,8 +86,9 @@ impl Client {
         response.filter(|it| it.status.is_success()).map(|it| it.body).unwrap_or_default()
     }
 
-    /// Sends a `GET` to an API route. If the reply is not from the API, retries with the other URL
-    /// style (`/wp-json` or `?rest_route=`), and remembers the style that works.
+    /// Sends a `GET` to an API route. If the reply is a redirect, or a 200 or 404 without JSON,
+    /// retries with the other URL style (`/wp-json` or `?rest_route=`), and remembers the style
+    /// that works.
     pub(super) async fn read(
         &self,
         permit: &Permit<'_>,

@@ -49,7 +49,8 @@ impl Product {
 
 impl WooCommerce {
     /// Creates a pending `WooCommerce` order for a cart. `marker` is stored as `created_via`, by
-    /// which the order is found again.
+    /// which the order is found again. The buyer's e-mail address is left out if the shop rejects
+    /// it.
     pub(super) async fn create(
         &self,
         permit: &Permit<'_>,

@@ -54,7 +54,8 @@ impl WooCommerce {
     }
 
     /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
-    /// request says. Returns the order's resulting state.
+    /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order.
+    /// `Open` reuses an existing order.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let LinkRequest { permit, call, order, link, .. } = *request;
         let found = match (self.find(request).await?, call) {

@@ -58,8 +58,8 @@ impl WooOrder {
     }
 
     /// Returns the status to restore when we take an order off hold: the one that was saved when we
-    /// put it on hold, or else `processing`. Restoring `completed` keeps the order from being
-    /// shipped twice.
+    /// put it on hold, or `processing` if none was saved or it was `pending` or `failed`. Restoring
+    /// `completed` keeps the order from being shipped twice.
     pub(super) fn status_before_flag(&self) -> &str {
         let mut fields = self.meta_data.as_array().into_iter().flatten();
         let kept =

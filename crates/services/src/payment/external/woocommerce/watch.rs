@@ -63,7 +63,8 @@ pub(in crate::payment) async fn run(
 
 /// Compares the `WooCommerce` orders modified after `since` (milliseconds since 1970) with our
 /// records. Schedules a lookup for those that differ, and cancels or holds duplicates. Returns the
-/// `since` for the next poll, which stays early enough to see the differing orders again.
+/// `since` for the next poll, which stays early enough to see the differing orders again, for about
+/// `LOOK_BACK_MS` after their change.
 async fn poll_changes(
     node: &Node,
     shop: &WooCommerce,
@@ -108,7 +109,8 @@ async fn poll_changes(
 }
 
 /// Returns all order statuses of the shop, separated by commas, or `None` if no plugin has added
-/// one. A list may omit orders with a custom status unless that status is requested.
+/// one or the request fails. A list may omit orders with a custom status unless that status is
+/// requested.
 async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<String> {
     let all = shop.client.get_optional(permit, "/orders/statuses", &[]).await;
     let all: Vec<_> = all.as_array()?.iter().filter_map(|it| it["slug"].as_str()).collect();
