@@ -25,8 +25,9 @@ pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
     } }
 }
 
-/// Returns the URL to go back to after a language change: the current page with its query, or a
-/// form's next page.
+/// Returns the URL to go back to after a language change: the current page with the query
+/// parameters that it needs, but without `lang`. After a POST, returns the form's next page, or the
+/// same step of a login or sign-up.
 fn here(v: &Visit) -> String {
     let path = v.path();
     if v.method() == Method::POST {
@@ -48,7 +49,8 @@ fn here(v: &Visit) -> String {
 }
 
 /// Saves the submitted language in a cookie, and redirects back. For a logged-in buyer, also saves
-/// it in their account, so that their mail uses it.
+/// it in their account if the feature level allows, so that their mail uses it. Returns 404 if the
+/// shop does not offer the language.
 pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
     let chosen = offered(&v.shop, v.form_value("language")).ok_or(PageError::NotFound)?;
     v.cookies.lock().keep_language(chosen.tag());

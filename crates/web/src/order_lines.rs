@@ -27,8 +27,8 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
 }
 
 /// Checks whether the buyer can submit a withdrawal from the purchase: the shop offers that, or did
-/// for this order, and units remain. An order paid in the external shop is excluded, because it is
-/// handled there.
+/// for this order, and the order has not ended and has unrefunded units. An order paid in the
+/// external shop is excluded, because it is handled there.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
     let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;
     (v.shop.details.withdrawal || order.withdrawal_offered)

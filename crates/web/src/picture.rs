@@ -14,8 +14,9 @@ fn uploaded_id(url: &str) -> Option<ImageId> {
     url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
 }
 
-/// Finds the option, such as the colour, for which variants with the same value have the same pictures.
-/// If several options qualify, returns the one with the fewest values.
+/// Finds the option, such as the colour, for which variants with the same value have the same
+/// pictures. Ignores variants without pictures. If several options qualify, returns the one with
+/// the fewest values.
 pub(super) fn option<'a>(
     variants: impl Iterator<Item = (&'a Options, &'a [ProductImageBody])>,
 ) -> Option<&'a str> {
@@ -37,7 +38,8 @@ pub(super) fn small(url: &str) -> String {
     if uploaded_id(url).is_some() { format!("{url}?size=small") } else { url.to_owned() }
 }
 
-/// Returns the URL of a picture's thumbnail, for a square of up to 80 CSS pixels.
+/// Returns the URL of a picture's thumbnail, for a square of up to 80 CSS pixels. Uses the small
+/// size if the feature level has no thumbnails, and leaves an external picture's URL unchanged.
 pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
     if has_sizes(v, url) { format!("{url}?size=thumbnail") } else { small(url) }
 }

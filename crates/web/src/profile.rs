@@ -41,8 +41,8 @@ impl Profile {
         operation.missing_feature(self.level, |_| false).is_none()
     }
 
-    /// Returns whether the feature level has the operation with this field. A dot names a nested
-    /// field.
+    /// Returns whether the feature level supports the operation with this field. For a dotted name,
+    /// only the outermost field is checked.
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
         let outermost = name.split('.').next();
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()

@@ -100,7 +100,8 @@ async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     }
 }
 
-/// Adds the current alarms to a console page. Other pages are returned unchanged.
+/// Adds the current alarms to a console page if the visitor is an admin. Other pages are returned
+/// unchanged.
 async fn for_console(v: &Visit, page: Page) -> Page {
     if v.home() == "/console" { Box::pin(console::with_alarms(v, page)).await } else { page }
 }

@@ -143,7 +143,8 @@ impl Leadership {
         self.is_suspended.load(Ordering::Relaxed)
     }
 
-    /// Bars this node from leading while it may be a clone, or lifts that bar.
+    /// Records whether this node is barred from leading because it may be a clone. Elections follow
+    /// this only after `Core::update_candidacy`.
     pub(crate) fn set_suspended(&self, is_suspended: bool) {
         self.is_suspended.store(is_suspended, Ordering::Relaxed);
     }
@@ -154,8 +155,8 @@ impl Leadership {
         self.has_given_way.load(Ordering::Relaxed)
     }
 
-    /// Starts or ends the period after stepping down in which this node does not stand for
-    /// election.
+    /// Records whether this node has just stepped down and should not stand for election. Elections
+    /// follow this only after `Core::update_candidacy`.
     pub(crate) fn set_given_way(&self, has_given_way: bool) {
         self.has_given_way.store(has_given_way, Ordering::Relaxed);
     }

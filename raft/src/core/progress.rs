@@ -53,7 +53,8 @@ pub(crate) struct Progress {
 
 impl Core {
     /// Returns whether this node was recently confirmed to be caught up with the leader. The
-    /// confirmation expires after `Options::patience`, unless contact with a quorum renews it.
+    /// confirmation expires after `Options::patience`, unless contact with a quorum renews it. It
+    /// also ends when applying entries gets stuck.
     pub(crate) fn is_in_sync(&self) -> bool {
         let at = *self.progress.in_sync_at.lock();
         at.is_some_and(|at| at.elapsed() < self.options.patience())
@@ -88,8 +89,8 @@ impl Core {
         }
     }
 
-    /// Checks whether this node has caught up and reaches a leader that commits. Unlike readiness,
-    /// this ignores apply lag.
+    /// Checks whether this node has caught up, reaches a leader that commits, and has not just
+    /// stepped down over a fault. Unlike readiness, this ignores apply lag.
     pub(crate) fn can_sell(&self) -> bool {
         self.why_leaderless().is_none() && self.has_caught_up()
     }
@@ -99,7 +100,8 @@ impl Core {
         self.is_in_sync() || self.leadership.leads_alone()
     }
 
-    /// Returns why this node cannot reach a leader that commits, or `None` if it can.
+    /// Returns why this node cannot reach a leader that commits, or `None` if it can. Having just
+    /// stepped down over a fault also counts as a reason, because that fault may persist.
     fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {

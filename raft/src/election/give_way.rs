@@ -53,8 +53,9 @@ struct Situation<'s> {
 
 impl Situation<'_> {
     /// Decides whether the leader should step down, and returns the fault and the successor's id.
-    /// Returns `None` if there is no fault, or no other voter could lead a majority without this
-    /// node.
+    /// Returns `None` if there is no fault that another leader would cure, or no successor. A
+    /// successor must be allowed to lead, have all committed entries, and reach a majority without
+    /// this node.
     fn verdict(&self) -> Option<(Fault, u64)> {
         let own = self.vitals.get(&self.id)?;
         let candidates = self.vitals.iter().filter(|(id, it)| {
@@ -139,8 +140,8 @@ fn check_leader(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     situation.verdict()
 }
 
-/// Transfers leadership to `successor`, and then asks it to take over even if it lacks uncommitted
-/// entries.
+/// Starts a leadership transfer to `successor`, and then asks it to take over even if it lacks
+/// uncommitted entries. Does not check that it has taken over.
 async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     let vote = core.leadership.metrics().borrow_watched().vote;
     // This stops writes and heartbeats. The successor takes over once it has the whole log.

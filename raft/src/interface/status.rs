@@ -61,8 +61,8 @@ impl Member {
         self.lag.is_some_and(|lag| lag > LAG_MAX)
     }
 
-    /// Returns whether the member answers, but says that it reaches no leader that commits, or has
-    /// not caught up.
+    /// Returns whether the member answers, but reports that it is not ready: it reaches no leader
+    /// that commits, has just stepped down, has not caught up, or lags in applying entries.
     pub fn is_unready(&self) -> bool {
         self.is_reachable() && self.vitals.as_ref().is_some_and(|vitals| !vitals.is_ready)
     }
@@ -263,8 +263,9 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
-    /// Returns whether a member reports that it is not ready while another member is ready. If none
-    /// is ready, the cluster lacks a working leader, which says nothing about this member.
+    /// Returns whether a member reports that it is not ready while another member is ready. A
+    /// reachable member without a health report counts as ready. If none is ready, the cluster
+    /// lacks a working leader, which says nothing about this member.
     pub fn is_left_out(&self, member: &Member) -> bool {
         member.is_unready()
             && self

@@ -406,7 +406,8 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
 /// Stops this node, and writes a marker file that prevents its restart, if it has bootstrapped a
 /// second cluster by mistake: its cluster has no admin yet, and `hello` is from another cluster.
 /// That peer has proved that it has this node's key or authority, and expects one of its own
-/// members at this address.
+/// members at this address. A restored or recovered cluster is never stopped, because it was made
+/// on purpose.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A cluster that was restored or recovered was made on purpose.

@@ -74,7 +74,8 @@ async fn watch(core: &Core, id: u64, channel: PingChannel) -> Option<()> {
 }
 
 /// Periodically tests whether new connections and large packets reach a member, and records the
-/// result. Returns when the member leaves the cluster.
+/// result. Records nothing while ordinary pings fail too, because `watch` reports that. Returns
+/// when the member leaves the cluster.
 async fn probe(core: &Core, id: u64) -> Option<()> {
     let (brief, patience) = (core.options.rpc_timeout, core.options.patience());
     loop {

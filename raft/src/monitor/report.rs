@@ -110,14 +110,14 @@ async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, St
     BTreeMap::new()
 }
 
-/// Returns the timeout for a status request: a fixed time plus the longest round trip to any
-/// member.
+/// Returns the timeout for a status request: a fixed time plus the longest round trip to a member
+/// that answers.
 fn status_timeout(core: &Core) -> Duration {
     STATUS_MAX + core.links.longest_round_trip()
 }
 
-/// Returns the health report of a member: fetched now if `is_asked`, or else the latest that it
-/// sent.
+/// Returns a member's latest health report, or `None` if it sent none or has fallen silent. If
+/// `is_asked`, first pings it for a new one. This node's own report is always current.
 async fn vitals(core: &Core, id: u64, address: &Address, is_asked: bool) -> Option<Vitals> {
     if id == core.id() {
         return Some(core.vitals());

@@ -97,8 +97,8 @@ impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
         next
     }
 
-    /// Sends appends while the window has room, until a response arrives. Returns `None` when
-    /// nothing is left to send or await.
+    /// Sends appends while the window has room, until a response arrives or is overdue. Returns
+    /// `None` when nothing is left to send or await, or after an earlier error or refusal.
     async fn exchange(&mut self) -> io::Result<Option<AppendResult>> {
         let Some((mut reader, mut writer)) = self.connection.take() else { return Ok(None) };
         loop {

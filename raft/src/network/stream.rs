@@ -41,8 +41,9 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Sends a line to a member as a joining host, and returns its reply. The error is `NotConnected` if nothing
-/// answers there, and `PermissionDenied` if the other end does not show the members' key.
+/// Sends a line to a member as a joining host, and returns its reply. The error is `NotConnected`
+/// if nothing answers there, and `PermissionDenied` if TLS rejects the handshake, as when the other
+/// end does not show the members' key.
 pub async fn call_with_invitation(
     address: &str,
     (own, member): (&InvitationKey, MemberKey),

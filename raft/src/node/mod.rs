@@ -451,8 +451,8 @@ impl Node {
         reasons
     }
 
-    /// Returns whether this node reaches a leader that commits, and has caught up since it started
-    /// or was cut off. Lag under load does not count.
+    /// Returns whether this node reaches a leader that commits, has caught up since it started or
+    /// was cut off, and has not just stepped down over a fault. Lag under load does not count.
     pub fn can_sell(&self) -> bool {
         self.core.can_sell()
     }

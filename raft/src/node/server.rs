@@ -346,7 +346,8 @@ fn dispatch_requests(
     });
 }
 
-/// Handles one RPC from the member `from`, and returns the response.
+/// Handles one RPC from the member `from`, and returns the response. Panics on `Request::Propose`,
+/// which `dispatch_requests` handles in batches.
 async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Response {
     match request {
         Request::Heartbeat(head) => {

@@ -40,7 +40,8 @@ pub(super) fn help_link(v: &Visit) -> Markup {
     html! { a.help href=(page) hreflang="en" target="_blank" { (text!(v, "console-help")) } }
 }
 
-/// Renders the remedy of an alarm as a link to the page of the manual that its text ends with.
+/// Renders the remedy of an alarm: as a link if its text ends with the path of a manual page, and
+/// otherwise as plain text.
 pub(super) fn remedy(text: &str) -> Markup {
     let linked = text.rsplit_once(": ").filter(|(_, page)| page.starts_with("/manual/"));
     html! { @if let Some((advice, page)) = linked { a href=(page) { (advice) } } @else { (text) } }

@@ -30,7 +30,8 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
     )
 }
 
-/// Renders the order's events after `revision`. Returns `None` if the visitor may not read events.
+/// Renders the order's events after `revision`. If they have expired, renders a notice and any
+/// events that remain of the latest change. Returns `None` if the visitor may not read events.
 pub(super) async fn since(
     v: &Visit,
     order: &OrderBody,
@@ -47,8 +48,9 @@ pub(super) async fn since(
     }
 }
 
-/// Loads and renders the order's events from revision `first` on, reading at most `READS_MAX`
-/// pages.
+/// Loads and renders the order's events from revision `first` on, resuming at the URL's `cursor` if
+/// it has one. If `READS_MAX` pages are not enough, adds a link that continues the search, and the
+/// events of the latest change.
 async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, PageError> {
     let from = |revision: u64| {
         op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))

@@ -253,7 +253,8 @@ fn or_dash(value: Option<impl maud::Render>) -> Markup {
     value.map_or_else(|| cell("–"), cell)
 }
 
-/// An id, shortened, as a link to its page if the role may open that. Anything else is shown as it is.
+/// Renders the id of an order, product, sale, webhook or user in short form, linked to its page if
+/// the visitor may open that. Any other id is shown in full, without a link.
 fn link(v: &Visit, id: &str) -> Markup {
     let (prefix, rest) = id.split_once('_').unwrap_or_default();
     let (folder, may_open) = match prefix {

@@ -11,8 +11,9 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Searches orders by free text, and keeps those in the chosen status. Returns `None` if the text
-/// is empty or invalid, or if search is unavailable.
+/// Searches orders by free text, and keeps those in the chosen status, unless the text named an
+/// order by its number. Returns `None` if the text is empty or invalid, or if search is
+/// unavailable. A browser's prefetch fails with `Busy`, because searches are audited.
 pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>, PageError> {
     if text.is_empty() || !v.offers(op::search_orders::OPERATION) {
         return Ok(None);

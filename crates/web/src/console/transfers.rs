@@ -14,8 +14,9 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Returns the console actions with which staff can record money for this order, as suffixes of the
-/// order's path.
+/// Returns the console actions for recording a transfer or a late payment for this order, or
+/// waiving what is missing, as suffixes of the order's path. There are none for an external or free
+/// order, or for a paid one for which no transfer is expected or recorded.
 pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
     let is_expected = order.transfer_asked
         || v.shop.details.payment_instructions.is_some()
@@ -55,8 +56,8 @@ pub(super) fn was_reversed(order: &OrderBody) -> bool {
         && order.payment.transfers.iter().any(|it| it.status == TransferStatus::Reversed)
 }
 
-/// Renders a table of the bank transfers recorded for an order, with a button for reversing one.
-/// Renders nothing if there are none.
+/// Renders a table of the bank transfers recorded for an order, or nothing if there are none. Adds
+/// a button for reversing one, unless all are reversed or the visitor may not do that.
 pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
     let rows = transfers.iter().map(|it| {
         let status = cell(word(v, format!("transfer.{}", it.status)));

@@ -87,7 +87,8 @@ pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Markup {
 }
 
 /// Turns a reservation into a binding order at the total that the page showed, and redirects to the
-/// order. If the total has changed, redirects back with a notice.
+/// order. If the total has changed, redirects back with a notice. If the order cannot be paid now,
+/// only redirects to it.
 pub(super) async fn commit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let amount = form::hidden_number(v, "total")?.unwrap_or_default();
     let expected_total = Some(MoneyBody { amount, currency: v.form_value("currency").to_owned() });

@@ -95,8 +95,8 @@ fn introduction(v: &Visit) -> Markup {
     } }
 }
 
-/// Renders a sale's card for an `iframe` on another site. Once the sale has ended, shows the
-/// product's next sale if there is one.
+/// Renders a sale's card for an `iframe` on another site. Once the sale has ended or sold out,
+/// shows the product's next public sale if there is one.
 pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let product = load::product(v, &sale.product_id).await?;
@@ -104,7 +104,9 @@ pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError
     embedded(v, &product, Some(next.as_ref().unwrap_or(&sale))).await
 }
 
-/// Renders the card of a product's current or next sale, or else of the product itself.
+/// Renders the card of a product's current or next public sale, or else of the product itself. A
+/// product that is not for sale from general stock shows its last sold-out public sale instead, if
+/// it has one.
 pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let sale = successor::best_sale(v, &product, None).await?;
@@ -201,7 +203,8 @@ fn large_product_card(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// Returns whether a product's general stock can be ordered.
+/// Returns whether a product is offered outside sales: its status is `Available`, and it is not
+/// `sale_only`.
 pub(super) fn is_for_sale(product: &ProductBody) -> bool {
     product.status == Availability::Available && !product.sale_only
 }

@@ -44,8 +44,9 @@ pub(super) fn robots(v: &Visit) -> Page {
     Page::Text(format!("{RULES}{}", sitemap.unwrap_or_default()))
 }
 
-/// Renders the XML sitemap with the home page, sales and products. Returns 404 if the shop has no
-/// `url`. It reads without a token, so it cannot contain a draft.
+/// Renders the XML sitemap with the home page, current and sold-out sales, and products, except
+/// what needs an access code. Returns 404 if the shop has no `url`. It reads without a token, so it
+/// cannot contain a draft.
 pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     let home = v.shop.absolute("/").ok_or(PageError::NotFound)?;
     let mut sales = current_sales(v).await?;

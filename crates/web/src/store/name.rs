@@ -57,8 +57,9 @@ fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
     }
 }
 
-/// Renders a form that asks for the buyer's name if the order has items that need no shipping, such
-/// as tickets, and neither the account nor an address gives a name. Otherwise renders nothing.
+/// Renders a form that asks for the buyer's name if the order still has items that need no
+/// shipping, such as tickets, and the account has an e-mail address but no name. Renders nothing
+/// for a reservation, or for an order that was handed over, has an address or needs one.
 pub(super) async fn request(v: &Visit, order: &OrderBody) -> Markup {
     let has_ticket =
         order.lines.iter().zip(units_of(order)).any(|(line, units)| line.no_shipping && units > 0);

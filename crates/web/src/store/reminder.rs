@@ -59,7 +59,8 @@ pub(super) async fn of(v: &Visit, sale: &str) -> Result<Option<ReminderBody>, Pa
 }
 
 /// Books a reminder mail for the opening of sale `id`, and redirects to the reminder's page. A
-/// visitor who is not logged in is sent to the login, and the booking runs afterwards.
+/// visitor who is not logged in is sent to the login, and the booking runs afterwards. If the sale
+/// has already opened or closed, books nothing and redirects to the sale.
 pub(super) async fn book(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
     let target = buy::target(v).unwrap_or_default();

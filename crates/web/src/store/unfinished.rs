@@ -87,10 +87,10 @@ pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     }
 }
 
-/// Returns a confirmation page if the buyer already has an unpaid order for this product. Returns
-/// `None` if not, if they have confirmed, or if the idempotency `key` shows a retry. Also updates
-/// the cookies of the orders that it reads. Sales do not need this, because the API refuses a
-/// second unpaid order there.
+/// Returns a confirmation page if this browser remembers an unpaid order for this product's general
+/// stock. Returns `None` if not, if the buyer has confirmed, or if the idempotency `key` shows a
+/// retry. Also updates the cookies of the orders that it reads. Sales do not need this, because the
+/// API refuses a second unpaid order there.
 pub(super) async fn ask_before_repeating(
     v: &Visit,
     product: &str,

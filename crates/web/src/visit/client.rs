@@ -113,8 +113,8 @@ impl Visit {
         self.is_caught_up.store(self.host.catch_up(seen).await, Ordering::Relaxed);
     }
 
-    /// Sends an API read as the logged-in user. After [`Self::catch_up`], reads locally first, and
-    /// repeats the read with normal consistency only on 404.
+    /// Sends an API read as the logged-in user. If [`Self::catch_up`] has succeeded, reads locally
+    /// first, and repeats the read with normal consistency only on 404.
     pub(crate) async fn read_own<T: Object>(
         &self,
         request: Request<T>,

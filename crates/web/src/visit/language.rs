@@ -5,8 +5,9 @@ use http::{HeaderMap, Uri, header};
 
 use crate::profile::Profile;
 
-/// Chooses a request's language: from `?lang=`, else the buyer's saved choice, else
-/// `Accept-Language`. The console and setup pages follow only the browser.
+/// Chooses a request's language: from `?lang=`, else the buyer's saved choice. If there is neither,
+/// or the shop does not offer that language, `Accept-Language` picks among the shop's languages.
+/// The console and setup pages follow only the browser.
 pub(crate) fn of(shop: &Profile, uri: &Uri, headers: &HeaderMap, chosen: Option<&str>) -> Locale {
     let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
     let accepted = accepted.unwrap_or_default();

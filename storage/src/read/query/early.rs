@@ -8,15 +8,17 @@ use firstcome_domain::{Command, Millis, Refusal, adds_rows, early_refusal};
 use super::ReadView;
 
 impl ReadView {
-    /// Returns the refusal that the rules would certainly give this command, or `None` if it must
-    /// be proposed. See [`early_refusal`].
+    /// Returns the refusal that the rules would certainly give this order, wishlist item or
+    /// waitlist entry. `None` means that the command must be proposed, and may still be refused.
+    /// See [`early_refusal`].
     #[inline(never)]
     pub fn early_refusal(&self, command: &Command, clock: Option<Millis>) -> Option<Refusal> {
         early_refusal(self, command, self.applied().now, clock)
     }
 
-    /// Checks whether the command would add lasting rows, and so must wait while disks are almost
-    /// full. See [`adds_rows`].
+    /// Checks whether the command places an order or adds similar lasting rows, and so is refused
+    /// while disks are almost full. This is false for a retry of a decided command. See
+    /// [`adds_rows`].
     #[inline(never)]
     pub fn adds_rows(&self, command: &Command) -> bool {
         adds_rows(self, command, self.applied().now)

@@ -135,7 +135,8 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the chosen product's name and price, and the option to sell it only in sales.
+    /// Renders the chosen product's name and price. Adds the option to sell it only in sales, if
+    /// the form can set that flag and it is still off.
     fn existing_product(&self, product: &ProductBody) -> Markup {
         let v = self.v;
         html! {
@@ -218,8 +219,8 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the buttons that save a draft and that publish. The draft button comes first, so
-    /// that pressing Enter in a field publishes nothing.
+    /// Renders the publish button, and a "save draft" button if the product can be a draft. The
+    /// draft button comes first, so that pressing Enter in a field saves instead of publishing.
     fn buttons(&self, action: &str) -> Markup {
         let v = self.v;
         let can_save = self.has_flags() && self.product.is_none_or(can_hide);

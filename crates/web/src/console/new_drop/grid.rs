@@ -41,7 +41,7 @@ pub(super) fn is_sent(v: &Visit) -> bool {
 }
 
 /// Returns the default name of the size or colour option, or `None` for any other field. Buyers
-/// read it, so it is in the shop's language.
+/// read it, so it is in the shop's first language, or in the visitor's if the shop has set none.
 pub(super) fn default_name(v: &Visit, field: &str) -> Option<String> {
     let own = v.shop.languages.first().filter(|_| !v.shop.details.languages.is_empty());
     let locale = own.copied().unwrap_or(v.locale);

@@ -49,8 +49,8 @@ pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
     html! { @if v.may(op::create_sale::OPERATION) { a.button.quiet[product.is_some()] href=(path) { (text!(v, "console-drop-new")) } } }
 }
 
-/// Checks whether the drop form can create a product. That needs drafts, which feature level 1
-/// lacks.
+/// Checks whether the feature level lets the drop form create a product. That needs drafts, which
+/// level 1 lacks. The visitor's role is not checked.
 fn can_create_products(v: &Visit) -> bool {
     v.shop.offers_field(op::create_product::OPERATION, "draft")
 }
@@ -164,8 +164,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
 }
 
 /// Creates a variant of `product` with stock and pictures for each cell, and returns their ids with
-/// their units. Unless this form created the product (`is_new`), an existing variant with the same
-/// options is reused.
+/// the cells' units. Unless this form created the product (`is_new`), an existing variant with the
+/// same options is reused, and keeps its own stock and pictures.
 async fn create_variants(
     v: &Visit,
     product: &ProductBody,

@@ -134,7 +134,8 @@ impl Plan {
         })
     }
 
-    /// Builds the JSON body that creates the sale. `variants` are product ids with their units.
+    /// Builds the JSON body that creates the sale. `variants` are product ids with their units, and
+    /// are ignored if the plan has a plain number of units.
     pub(super) fn sale(&self, product_id: &str, variants: Vec<(String, u64)>) -> Value {
         let units = if let Units::Plain(units) = self.units { Some(units) } else { None };
         let variants =

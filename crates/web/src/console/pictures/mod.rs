@@ -181,8 +181,8 @@ impl Kind {
     }
 }
 
-/// Returns the pictures in a list field, checked as the API would check them. The error is shown to
-/// the user.
+/// Returns the pictures in a submitted list field. Fails with a message for the user if an upload
+/// to that field was refused, or an alt text is invalid.
 pub(super) fn entered_list(v: &Visit, name: &str) -> Result<Vec<NewProductImage>, String> {
     let why = refusals(v, name);
     if !why.is_empty() {

@@ -110,7 +110,8 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
     rows.into_iter().map(|(_, picture)| picture).collect()
 }
 
-/// Uploads a picture and appends it to `pictures`. The error is a message for the user.
+/// Uploads a picture and appends it to `pictures`, unless it is already there. Fails with a message
+/// for the user if the list is full or the file cannot be uploaded.
 async fn add(v: &Visit, part: &Part, pictures: &mut Vec<Picture>) -> Result<(), String> {
     let name = part.file_name.as_deref().unwrap_or_default().replace(char::is_control, " ");
     let file = name.as_str();

@@ -36,9 +36,10 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Orders the cart's contents, and returns the order's id. Fails if the items, quantities or prices
-/// differ from what the page showed. Quantities edited in the form are saved before failing, so
-/// that the buyer sees the new total.
+/// Orders the cart's contents, as a reservation if the feature level allows, and returns the
+/// order's id. Fails if the items, quantities or subtotal differ from what the page showed. If the
+/// buyer has only edited quantities in the form, saves them and then fails, so that the buyer sees
+/// the new total.
 async fn order(v: &Visit) -> Result<String, PageError> {
     let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };

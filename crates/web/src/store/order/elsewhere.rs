@@ -21,8 +21,8 @@ pub(super) const fn is_paid_externally(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
-/// Checks whether the buyer has completed the external shop's checkout, but the order still awaits
-/// a bank transfer or a review of its total.
+/// Checks whether the order in the external shop awaits a bank transfer, or was paid with a
+/// different total and awaits review by staff. This order's own status is not checked.
 pub(super) fn awaits_settlement(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.awaiting_transfer || it.total_differs)
 }

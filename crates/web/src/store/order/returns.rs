@@ -18,7 +18,8 @@ pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
         && returnable(order).iter().sum::<u32>() > 1
 }
 
-/// Returns the units of each line that can be returned.
+/// Returns the unrefunded units of each line, or 0 for a line whose terms exclude returns. The
+/// order's status and return period are not checked.
 pub(super) fn returnable(order: &OrderBody) -> Vec<u32> {
     order.lines.iter().map(|line| if line.returnable { units_left(line) } else { 0 }).collect()
 }

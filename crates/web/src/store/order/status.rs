@@ -121,7 +121,8 @@ pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<Str
     })
 }
 
-/// Returns whether an order has ended unpaid, while a transfer may be on its way.
+/// Returns whether an order has ended unpaid while a transfer may be on its way, because one was
+/// requested or offered. This is false once a payment is recorded or the order is reinstated.
 fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
     let is_offered = v.shop.details.payment_instructions.is_some()
         && order.total.amount > 0

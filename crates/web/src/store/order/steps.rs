@@ -109,7 +109,9 @@ impl Step {
     }
 }
 
-/// Renders the reason why a paid order's terms forbid its buyer to cancel it, if they do.
+/// Renders why an order's terms forbid its buyer to cancel it: a remaining item needs no shipping
+/// and is not returnable, or its `cancel_until` has passed. Returns `None` otherwise, and also if
+/// the order is external or not in status `Paid`, or the feature level lacks such terms.
 async fn cancel_restriction(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
     if order.external
         || order.status != OrderStatus::Paid

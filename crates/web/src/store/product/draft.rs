@@ -59,8 +59,8 @@ fn disclose(sale: &mut SaleBody) {
     stocks.for_each(|stock| stock.disclose(&sale.disclosure));
 }
 
-/// Turns a draft's storefront page into a private preview for staff, with a banner for publishing
-/// it or returning to the console.
+/// Turns a draft's storefront page into a private preview for staff. Its banner links back to the
+/// console, and has a publish button unless the product is a variant.
 fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
     let console = format!("/console{}", url::page_of(id));

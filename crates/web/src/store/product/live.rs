@@ -43,8 +43,9 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }
 
-/// Renders a sale's state badge, with the labels of other states for the script to switch to.
-/// Before the opening it is hidden and already reads "on sale".
+/// Renders a sale's state badge. Except for a draw, it carries the labels of other states for the
+/// script to switch to. A scheduled sale's badge already reads "on sale", so the caller must hide
+/// it until the opening.
 pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
@@ -59,7 +60,8 @@ pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// Renders a sale's buy and waitlist forms, and its conditions. `country` is the shipping
+/// Renders a sale's buy and waitlist forms, and its conditions. A paused or ended sale shows none
+/// of these, but one that is paused before its opening shows its date. `country` is the shipping
 /// destination.
 pub(super) fn forms(
     v: &Visit,
@@ -92,8 +94,8 @@ pub(super) fn forms(
     }
 }
 
-/// Renders the date and the reminder's button of a sale that is paused before its opening. Empty
-/// for any other sale.
+/// Renders the date of a sale that is paused before its opening, with a reminder button if a
+/// reminder can be booked. Empty for any other sale.
 fn announcement(v: &Visit, sale: &SaleBody, offer: &Offer<'_>) -> Markup {
     html! { @if offer.is_paused_early() {
         form method="post" action=(reminder::path(&sale.id)) data-announced data-until-over {

@@ -11,8 +11,8 @@ use crate::format::money;
 use crate::store::buy::AMONG;
 use crate::visit::{Visit, price_field_of};
 
-/// Renders the inputs for choosing a variant, grouped by colour. The style sheet shows only the
-/// chosen colour's sizes.
+/// Renders the inputs for choosing a variant. If every variant has several options, they are
+/// grouped by colour, and the style sheet shows only the chosen colour's sizes.
 pub(super) fn picker<'a>(
     v: &Visit,
     product: &ProductBody,

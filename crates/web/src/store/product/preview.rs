@@ -16,7 +16,7 @@ use crate::visit::Visit;
 use crate::{markdown, url};
 
 /// Builds an offer's link preview and structured data. A draft, or a sale that needs an access
-/// code, gets no price or date and is marked as unlisted.
+/// code, gets no price, date or structured data, and is marked as unlisted.
 pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_>) -> Preview {
     let summary = product.description.as_deref().map(markdown::summary);
     let plain = Preview::new(url::page_of(offer.id), summary.clone(), product.image_url.clone());

@@ -62,9 +62,9 @@ pub(in crate::store) async fn of(
     if CURRENT.contains(&sale.state) { Ok(None) } else { best_sale(v, product, Some(sale)).await }
 }
 
-/// Renders the page at a sale's URL. A closed sale shows the product's next sale instead, which
-/// unlike a redirect can be cached. A sold-out or called-off sale keeps its own page and links to
-/// the next sale.
+/// Renders the page at a sale's URL. If the product has a next public sale, an ended sale shows
+/// that one instead, which unlike a redirect can be cached. A sold-out or called-off sale keeps its
+/// own page and links to the next sale. A POST always gets the page of `sale` itself.
 pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> {
     let product = load::product(v, &sale.product_id).await?;
     // A refused form is shown again for the sale that it named.
