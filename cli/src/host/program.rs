@@ -17,7 +17,7 @@ pub(crate) const PREVIOUS_DIR: &str = "/usr/local/lib/firstcome/previous";
 /// The running program, even if its file was replaced or deleted meanwhile.
 pub(crate) const OWN: &str = "/proc/self/exe";
 
-/// Returns whether a package manager owns this file, and would undo or distrust a change to it.
+/// Returns whether dpkg or rpm owns this file, and would undo or distrust a change to it.
 pub(crate) fn is_packaged(path: &str) -> bool {
     unit::run("dpkg-query", &["--search", path]).is_ok()
         || unit::run("rpm", &["--query", "--file", path]).is_ok()
@@ -37,8 +37,8 @@ pub(crate) fn is_same(a: impl AsRef<Path>, b: impl AsRef<Path>) -> bool {
         && fs::read(a).ok().is_some_and(|a| fs::read(b).is_ok_and(|b| a == b))
 }
 
-/// Copies a program to a temporary file that can later replace `to`. Returns `None` if `to` is already
-/// an identical copy.
+/// Copies a program to a temporary file that can later replace `to`. Returns `None` if `to` is
+/// already an identical copy. A symbolic link does not count as a copy.
 pub(crate) fn prepare_copy(
     from: impl AsRef<Path>,
     to: impl AsRef<Path>,

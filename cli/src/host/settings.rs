@@ -63,9 +63,9 @@ pub(crate) fn parse_address(text: &str) -> Result<IpAddr, &'static str> {
     address.ok_or("use the IP address of this host, such as 203.0.113.1, without a port")
 }
 
-/// Returns the `ip:port` to listen on. That is all interfaces, because the public `address` may be
-/// forwarded to this host. A loopback address is used as it is, so that several hosts can share a
-/// machine.
+/// Returns the `ip:port` to listen on. A loopback `address` is kept, so that several hosts can
+/// share a machine. Otherwise the IP is `[::]`, all interfaces, because a public address may be
+/// forwarded to this host.
 pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
     let ip = address.filter(IpAddr::is_loopback).unwrap_or(Ipv6Addr::UNSPECIFIED.into());
     SocketAddr::new(ip, port).to_string()
@@ -102,8 +102,9 @@ impl SettingsFile {
         Ok(all)
     }
 
-    /// Returns the settings that other hosts share with this one. Host-specific settings and the
-    /// default backup settings are left out.
+    /// Returns the explicitly set settings that other hosts share with this one, and the files that
+    /// they name. The list of nodes, host-specific settings and the default backup settings are
+    /// left out.
     pub(crate) fn shared(config: &Config) -> Result<Self, ExitError> {
         let (mut all, backups) = (Self::of(config, |_| None)?, config.settings.backups());
         let beside_key = config.settings.master_key_file().map(|it| it.with_file_name(BACKUP_DIR));

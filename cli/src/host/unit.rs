@@ -59,8 +59,8 @@ pub(crate) fn with_additions(new: &str, old: &str) -> String {
     new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
-/// Returns the settings of an `old` unit that a `new` one lacks, apart from those that every
-/// upgrade replaces.
+/// Returns the settings of an `old` unit that a `new` one lacks. Ignores `ExecStart`, `After` and
+/// `BindReadOnlyPaths`, which an upgrade is expected to change.
 pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
     const REPLACED: [&str; 4] = ["#", "ExecStart=", "After=", "BindReadOnlyPaths="];
     let is_dropped = |line: &&str| {
@@ -86,8 +86,8 @@ pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
     run("systemctl", &["disable", "--now", &format!("firstcome@{name}")]).map(drop)
 }
 
-/// Stops a node gracefully, and starts it from the current unit file. It does not wait until the node is
-/// ready.
+/// Stops a node gracefully, and starts it from the current unit file. Blocks until systemd has
+/// started it again, but not until it is ready, and fails after `RESTART_TIME`.
 ///
 /// Both steps are one job of systemd, so the node starts even if this command is interrupted.
 pub(crate) fn restart(name: &str) -> anyhow::Result<()> {

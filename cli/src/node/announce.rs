@@ -46,8 +46,8 @@ pub(super) fn announce(
     }
 }
 
-/// Logs the storefront's URL and, for a development node on a terminal, prints commands to try
-/// next.
+/// Logs the storefront's URL, if the node serves the storefront. A standalone development node with
+/// the default data directory also prints commands to try next, if it runs on a terminal.
 pub(super) fn welcome(settings: &Settings, url: &str, shop_url: Option<String>) {
     if settings.faces().store {
         let shop = settings.https_listen().and(shop_url);

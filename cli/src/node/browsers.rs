@@ -50,9 +50,12 @@ impl Browsers {
         })
     }
 
-    /// Opens and closes the HTTPS port as the node's ability to sell changes, and reports a port
-    /// that stays closed. `open` holds the running server, and `draining` those that are shutting
-    /// down. Never returns.
+    /// Opens and closes the HTTPS port, and never returns. The port is closed while the node is
+    /// drained, may be a clone or has no certificate, and once it has been unable to sell for
+    /// `patience` while other nodes may serve. Raises an alarm if the port stays closed although
+    /// the node can sell and is not drained.
+    ///
+    /// `open` holds the running server, and `draining` those that are shutting down.
     async fn follow(&self, open: &mut Option<Server>, draining: &mut JoinSet<()>) {
         let (mut sold_at, mut was_fine_at) = (Instant::now(), Instant::now());
         let mut listen_error = None;

@@ -198,8 +198,8 @@ async fn serve(
     }
 }
 
-/// Opens the ports for health checks and challenges. The port for browsers is only tested
-/// here, and opens later.
+/// Starts the servers for health checks and for plain HTTP, if their ports are configured. The
+/// HTTPS port for browsers is only tested here, and opens later.
 fn open_side_ports(
     addresses: &Addresses,
     gate: &StartupGate,

@@ -43,7 +43,8 @@ pub enum Left {
 }
 
 impl Left {
-    /// Returns the remaining units or the stock level, or `None` if the sale discloses neither.
+    /// Returns the remaining units or the stock level, or `None` if the sale discloses neither. A
+    /// sold-out or discontinued sale always has 0 units, whatever it discloses.
     fn of(state: &SaleState, stock: &StockBody) -> Option<Self> {
         if matches!(state, SaleState::SoldOut | SaleState::Discontinued) {
             return Some(Self::Units(0));

@@ -98,7 +98,8 @@ impl StockBody {
     }
 
     /// Removes the stock details that buyers may not see. Depending on `disclosure`, the exact
-    /// numbers are kept, replaced by a coarse level, or dropped.
+    /// numbers are kept, replaced by a coarse level, or dropped. `unshipped` and `on_hand` are
+    /// always dropped.
     pub fn disclose(&mut self, disclosure: &words::Disclosure) {
         let is_bucketed = *disclosure == words::Disclosure::Bucketed;
         self.level = self.numbers.filter(|_| is_bucketed).map(|numbers| level(numbers).into());

@@ -45,7 +45,8 @@ const CARRIERS: [(&[&str], &str); 12] = [
 ];
 
 /// Returns the tracking URL of a parcel, or `None` if the carrier is unknown or the number is not
-/// alphanumeric. The whole carrier name must match, since a similar name may be another company's.
+/// alphanumeric once spaces and hyphens are removed. The whole carrier name must match, ignoring
+/// case, spaces and punctuation, since a similar name may be another company's.
 pub fn url(carrier: Option<&str>, number: &str) -> Option<String> {
     let (carrier, number) = (carrier?.to_lowercase(), number.replace([' ', '-'], ""));
     let name: String = carrier.chars().filter(|c| c.is_alphanumeric()).collect();

@@ -38,7 +38,7 @@ impl Config {
         self.show().into_iter().filter(|shown| shown.origin != Origin::Default)
     }
 
-    /// Returns each setting whose key ends in `_file`, with the file that it names.
+    /// Returns the key and the path of each non-empty setting whose key ends in `_file`.
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let mut settings = self.settings.clone();
         let all = SETTINGS.iter().filter(|setting| setting.key.ends_with("_file"));

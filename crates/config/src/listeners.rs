@@ -29,8 +29,9 @@ pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String
     Some((key, wrong))
 }
 
-/// Checks that the ports for browsers, the certificate and the shop's URL are configured together.
-/// Returns the key of the offending setting and the reason, or `None` if they are.
+/// Checks that ACME has both ports for browsers, that an HTTPS port has a certificate, and that an
+/// HTTP port has an `https` shop URL to redirect to. Returns the key of the first offending setting
+/// and the reason, or `None` if there is none.
 fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
     let (https, http) = (settings.https_listen().is_some(), settings.http_listen().is_some());
     let has_acme = !settings.acme().name.is_empty();

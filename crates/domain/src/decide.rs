@@ -297,9 +297,9 @@ pub fn early_refusal(
     (stands && session::resolve(&mut draft, command.actor).is_ok()).then_some(refusal)
 }
 
-/// Returns whether a command adds long-lived rows, and is not a retry of a decided command. Only
-/// such commands are refused when disk space is low, because payments, cancellations and
-/// deadlines cannot wait.
+/// Returns whether a command adds long-lived rows and can wait, such as a new order, account or
+/// product, and is not a retry of a decided command. Only such commands are refused when disk space
+/// is low, because payments, cancellations and deadlines cannot wait.
 pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,

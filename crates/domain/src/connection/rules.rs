@@ -54,8 +54,9 @@ impl Rule for ConnectionRemove {
     }
 }
 
-/// Finishes a change of a service's connection settings: deletes the payment provider's recorded
-/// failures, which would keep it from being offered, and mails the admins who are not in `told`.
+/// Finishes a change of a service's connection settings, and mails the active admins who are not in
+/// `told`. For a payment provider, also deletes its recorded failures, which would keep it from
+/// being offered.
 fn changed<V: View>(draft: &mut Draft<'_, V>, service: Service, told: &[UserId]) -> Done {
     if let Some(all) = draft.get::<Incidents>(()) {
         let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());

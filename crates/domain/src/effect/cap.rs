@@ -27,7 +27,8 @@ pub(crate) enum Cap {
 }
 
 /// Returns whether a mail fits in the buyer's 24-hour limit, and counts it if so. Exempt mails and
-/// those caused by staff always pass, and are not counted. `Cap::Lenient` raises the limit.
+/// those caused by staff always pass, and are not counted. `Cap::Lenient` raises the limit. Without
+/// `Feature::MailCap` there is no limit.
 pub(crate) fn admit<V: View>(draft: &mut Draft<'_, V>, user: UserId, cap: Cap) -> bool {
     if cap == Cap::Exempt || !draft.has(Feature::MailCap) || draft.is_staff_act_on(user) {
         return true;

@@ -102,7 +102,8 @@ pub(crate) fn notify_of_change<V: View>(
     }
 }
 
-/// Sends a notice about an order to its customer. Only some notices count against their daily limit.
+/// Queues a notice about an order for its customer, unless mails are suppressed or they have no
+/// account. A notice that counts towards their daily limit is dropped once that is reached.
 fn notify_about<V: View>(draft: &mut Draft<'_, V>, order: &Order, notice: Notice) {
     notify_within(draft, order.customer, notice, cap::of(order, notice));
 }

@@ -20,14 +20,14 @@ pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -
     mails.any(|id| draft.get::<Effect>(id).is_some_and(|it| !it.failed && now < it.give_up_at))
 }
 
-/// Checks whether any issued code has a mail that was not sent yet, so that its expiry timer has
-/// not started.
+/// Checks whether any stored code has a mail that was not reported as sent. The code may have
+/// expired since.
 pub(crate) fn any_unsent(view: &impl View) -> bool {
     !view.scan::<IssuedCodesByMail>((0, KEY_MIN), (u64::MAX, KEY_MAX), 1).is_empty()
 }
 
-/// Starts the ten-minute expiry timer of the code whose mail was sent at `at`. Does nothing if the
-/// mail has no code.
+/// Makes the code whose mail was sent at `at` expire ten minutes after that, unless it expires
+/// sooner anyway. Does nothing if the mail has no code.
 pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis) {
     let (first, last) = ((mail_index_key(mail), KEY_MIN), (mail_index_key(mail), KEY_MAX));
     for (_, key) in draft.base().scan::<IssuedCodesByMail>(first, last, usize::MAX) {

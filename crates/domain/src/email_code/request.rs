@@ -147,8 +147,9 @@ impl Request<'_> {
     }
 
     /// Stores the new code and queues its mail, unless an earlier code is still unsent or the
-    /// address has reached its rate limit. `is_counted` says whether the request counted towards
-    /// the mailbox's limit.
+    /// address has reached its rate limit. Earlier codes stay valid. If the address must not get a
+    /// code, no usable code is stored, and its owner may get a notice instead. `is_counted` says
+    /// whether the request counted towards the mailbox's limit.
     fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
         let (command, now, before) = (self.command, draft.now(), self.issued(draft));
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {

@@ -57,7 +57,9 @@ impl LabelScope {
 pub struct Labels(pub Vec<(Millis, LabelScope)>);
 
 impl Labels {
-    /// Returns when the address of a paid order's parcel was last exported, if it was.
+    /// Returns when the address of an order's parcel was last exported since the order became
+    /// `Paid`. Returns `None` if it was not, if the order has another status now, or if this shop
+    /// sends no parcel for it.
     pub fn exported_at(&self, order: &Order) -> Option<Millis> {
         if order.status != Status::Paid || !order.has_parcel_here() {
             return None;
@@ -66,8 +68,9 @@ impl Labels {
         since.find(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
     }
 
-    /// Records an address export made at `now`, replacing earlier exports with the same filters. If
-    /// the list overflows, its two oldest entries merge into one that covers all orders.
+    /// Records an address export made at `now`. It replaces earlier exports that have the same
+    /// filters, or differ only by an earlier `due_by`. If the list overflows, its two oldest
+    /// entries merge into one that covers all orders.
     pub(super) fn add(&mut self, now: Millis, scope: &LabelScope) {
         // The same filters on a later day match all that they did before.
         let is_covered = |old: &LabelScope| {

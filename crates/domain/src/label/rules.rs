@@ -16,7 +16,8 @@ pub(crate) fn record<V: View>(draft: &mut Draft<'_, V>, scope: &LabelScope) {
     draft.put(labels);
 }
 
-/// Checks whether a paid order may already have a shipping label, because its address was exported.
+/// Checks whether an order is paid but not yet shipped, and may already have a shipping label
+/// because its address was exported.
 fn may_have_label<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.status == Status::Paid
         && draft.get::<Labels>(()).is_some_and(|labels| labels.exported_at(order).is_some())
@@ -29,8 +30,9 @@ pub(crate) fn concerns<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: 
         && may_have_label(draft, order)
 }
 
-/// Marks the order's shipping label as outdated, for staff to see, if its address was already
-/// exported. Call this before changing the address or the contents of the parcel.
+/// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if its
+/// address was exported and the label is not marked yet. Call this before changing the address or
+/// the contents of the parcel.
 pub(crate) fn outdate<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if !order.extra.is_label_outdated && may_have_label(draft, order) {
         (order.extra.is_label_outdated, order.extra.had_label) = (true, true);

@@ -53,7 +53,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     line_mails(draft);
 }
 
-/// Merges the pools and the changed details of `other` into `mailing`.
+/// Adds the pools of `other` to `mailing`. If both announce changed details, also merges those, and
+/// resets `mailing` to its first stage.
 fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
     mailing.pools.extend(&other.pools);
     if let (Content::Changed(details), Content::Changed(more)) =
@@ -70,7 +71,8 @@ const fn is_for_orders(content: &Content) -> bool {
     matches!(content, Content::ShipsFrom | Content::CancelUntil)
 }
 
-/// Checks whether this kind of notice also goes to buyers with unpaid orders.
+/// Checks whether this kind of notice is about the terms or fees of an offer, and is therefore sent
+/// even if only unpaid orders are left, with nobody waiting.
 const fn is_for_unpaid(content: &Content) -> bool {
     matches!(content, Content::Changed(_) | Content::Fees)
 }

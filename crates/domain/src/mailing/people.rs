@@ -76,8 +76,9 @@ pub const fn is_buyer(order: &Order, line: &Line, level: Level) -> bool {
     }
 }
 
-/// Checks whether a line has units that were neither shipped nor handed over, so that canceling the
-/// sale or changing the shipping day applies to them.
+/// Checks whether a line has units that this shop has yet to ship or hand over, so that canceling
+/// the sale or changing the shipping day applies to them. Without `Feature::LinesApart`, the whole
+/// order must also be unshipped.
 pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
     order.is_outstanding(line) && (order.is_unshipped() || level.has(Feature::LinesApart))
 }

@@ -68,7 +68,8 @@ impl Shown {
     }
 
     /// Returns the details that differ between this offer and `now`. Each bool says whether the
-    /// change may be worse for buyers.
+    /// change may be worse for buyers. Tax is listed only if it is newly added, units only if there
+    /// are fewer, and shipping rules only if the product is shipped.
     pub(crate) fn changes(&self, now: &Self) -> impl Iterator<Item = (Detail, bool)> + use<> {
         // Names every field, so that a new one cannot be left out.
         let Self {
@@ -121,7 +122,8 @@ impl Shown {
     }
 
     /// Checks whether shipping has become more expensive or unavailable, for any country and
-    /// quantity, compared with the `old` rules.
+    /// quantity within the limit, compared with the `old` rules. Always false if the product needs
+    /// no shipping.
     pub(crate) fn ships_worse_than(&self, old: &[ShippingRule]) -> bool {
         let fee = |rules: &[ShippingRule], country, subtotal| {
             let naming = |country| rules.iter().find(|rule| rule.countries.contains(&country));

@@ -26,7 +26,8 @@ pub const STEP_MAX: u32 = 64;
 /// The most rows that one step examines.
 const LOOKED_AT_MAX: usize = 256;
 
-/// Returns the ids of the bulk mails, from mailings and reminders, that wait in the outbox.
+/// Returns the ids of up to `OUTBOX_MAX` bulk mails, from mailings and reminders, that are in the
+/// outbox.
 pub(super) fn waiting(view: &impl View) -> Vec<EffectId> {
     let priority = Priority::Bulk.number();
     let first = (priority, false, Millis::new(i64::MIN), EffectId::new(0));

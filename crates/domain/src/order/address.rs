@@ -105,8 +105,9 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details to the buyer of an unpaid order and sets its `is_transfer_asked`, if the
-/// shop takes transfers and the order is binding. `is_first` selects the first request for payment;
+/// Mails the bank details to the buyer and sets the order's `is_transfer_asked`, if the shop takes
+/// transfers and the order is binding, still lacks money and is not paid in the other shop. Does
+/// nothing without `Feature::Transfers`. `is_first` selects the first request for payment;
 /// otherwise the mail says that the total has changed.
 pub(super) fn ask_for_transfer<V: View>(
     draft: &mut Draft<'_, V>,

@@ -16,8 +16,9 @@ use crate::kernel::feature::Feature;
 use crate::user::row::{User, UserStatus};
 use crate::view::View;
 
-/// Checks whether a delivery can still be reported: the order has moved on from `Shipping`, but
-/// nobody has reported its arrival.
+/// Checks whether a delivery can still be reported: the order has moved on from `Shipping` without
+/// a report of its arrival, it has units left, and its customer was not erased. Always false
+/// without `Feature::LateDeliveries`.
 pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let before_return = order.extra.before_return.map(|it| (it.status, it.is_assumed));
     let stage = before_return.unwrap_or((order.status, order.extra.is_assumed));
@@ -32,8 +33,9 @@ pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> b
         && draft.get::<User>(order.customer).is_none_or(|it| it.status != UserStatus::Erased)
 }
 
-/// Records that the order has arrived now, and restarts its return and withdrawal periods without
-/// shortening them. Reopens an order that a timer had confirmed.
+/// Records that the order has arrived now, restarts its return and withdrawal periods without
+/// shortening them, and mails the buyer. Reopens an order that a timer had confirmed. An order with
+/// an open return request keeps its status, and its buyer gets no delivery mail.
 pub(super) fn report<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.extra.is_confirmed_unreported = false;
     let mut arrived = Order { status: Status::Delivered, entered_at: draft.now(), ..order.clone() };

@@ -23,7 +23,8 @@ impl Order {
             && (self.extra.left_without_parcel || never_ships())
     }
 
-    /// Returns whether a line has units that were neither shipped nor handed over.
+    /// Returns whether a line has units that this shop has yet to ship or hand over. False for an
+    /// order that was paid in the other shop, which fulfills it.
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
             && !self.is_paid_elsewhere()
@@ -36,6 +37,7 @@ impl Order {
     }
 
     /// Checks whether the order was paid in the other shop, which then also ships and refunds it.
+    /// False once the order is canceled or returned.
     pub const fn is_paid_elsewhere(&self) -> bool {
         self.is_external() && self.status.is_sold()
     }

@@ -75,7 +75,8 @@ pub(crate) fn follow_ships_from<V: View>(
 }
 
 /// Extends the cancellation deadline of an unshipped order's line from `pool` to the product's
-/// current `cancel_until`, if that is later. Returns whether the deadline changed.
+/// current `cancel_until`, if that is later, or removes it if the product has none. Returns whether
+/// the deadline changed.
 pub(crate) fn follow_cancel_until<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

@@ -22,7 +22,8 @@ pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bo
 }
 
 /// Records the withdrawal period of a delivered order, if withdrawal is offered, and extends the
-/// order's timer to the end of that period. The timer never moves to an earlier time.
+/// order's timer to the end of that period. The timer never moves to an earlier time. Does nothing
+/// without `Feature::LegalPeriods`.
 pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if order.status == Status::Delivered
         && draft.has(Feature::LegalPeriods)

@@ -137,8 +137,9 @@ pub(crate) fn offers<V: View>(
     Ok(offers)
 }
 
-/// Places a new, unpaid order with the lines, prices and address of one that has ended. If a line's
-/// sale has closed, its units come from the product's general stock.
+/// Places a new order with the lines, prices and address of one that has ended. It awaits payment,
+/// except that a free order may be paid at once. If a line's sale has closed, its units come from
+/// the product's general stock.
 pub(crate) fn place_again<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -193,7 +194,8 @@ pub(crate) fn place_again<V: View>(
     place(draft, placement)
 }
 
-/// Records on an order that has ended which order took its place.
+/// Records on an order that has ended which order took its place. If it was closed in the external
+/// shop, its draw places no longer count as closed there.
 pub(crate) fn link<V: View>(draft: &mut Draft<'_, V>, mut ended: Order, id: OrderId) {
     if ended.payment.was_closed_there() {
         places::count_closed_elsewhere(draft, &ended, -1);

@@ -92,8 +92,8 @@ fn request<V: View>(
     Ok(done(open(draft, order)))
 }
 
-/// Moves the order to `ReturnRequested` and notifies the buyer. Saves the previous status, in case
-/// the return is rejected or withdrawn.
+/// Moves the order to `ReturnRequested` and notifies the buyer. From feature level 2, saves the
+/// previous status, in case the return is rejected or withdrawn.
 fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     if draft.level() >= Level::SECOND {
         let Order { status, entered_at, due_at, .. } = order;
@@ -105,8 +105,9 @@ fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::ReturnRequested)
 }
 
-/// Adds withdrawn units to the order's return request, and opens one if needed. `units` has one
-/// count per line. Final-sale lines are included too.
+/// Makes the order's return request cover the withdrawn `units` (one count per line), opens one if
+/// needed, and notifies the buyer. A line that is already being returned gets the larger of the two
+/// counts, not their sum. Final-sale lines are included too.
 pub(super) fn include<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -157,8 +158,9 @@ impl Rule for ReturnReceive {
     }
 }
 
-/// Limits a return to the units that staff received, and returns how many of each line to scrap. An
-/// empty `received` leaves the return as requested.
+/// Limits a return to the units that staff received, and returns how many of each line to scrap.
+/// Refuses more units than the request announced. An empty `received` leaves the return as
+/// requested, and returns an empty list.
 fn narrow(order: &mut Order, received: &[ReceivedLine]) -> Result<Vec<u32>, Refusal> {
     if received.is_empty() {
         return Ok(Vec::new());

@@ -512,8 +512,8 @@ impl Order {
             && self.payment.extra.balance.as_ref().is_some_and(|it| it.has_reversal())
     }
 
-    /// Returns whether the order is a reservation that its buyer has neither committed to nor sent
-    /// money for. It may have ended.
+    /// Returns whether the order is a reservation that its buyer has not committed to, and that has
+    /// no payment, capture or deposit. It may have ended.
     pub fn is_uncommitted(&self) -> bool {
         self.extra.is_reservation
             && self.extra.committed_at.is_none()

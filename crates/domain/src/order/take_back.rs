@@ -13,9 +13,10 @@ use crate::payment::refunds::refundable;
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Cancels an unpaid order entirely, or refunds and restocks `units` (one count per line) of a paid
-/// order. A paid order that has no units left ends, unless it is already confirmed. `by` says
-/// whether the buyer or staff caused this.
+/// Cancels an unpaid order entirely, which may have to wait until its payment link in the external
+/// shop is closed. For a paid order, refunds and restocks `units` (one count per line), and ends
+/// the order if no units are left, unless it is already confirmed. `by` says whether the buyer or
+/// staff caused this.
 pub(super) fn take_back<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

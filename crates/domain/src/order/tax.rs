@@ -72,8 +72,8 @@ impl Order {
         taxed.map(share).collect()
     }
 
-    /// Returns the paid amount by tax rate, which is less than [`Self::tax_shares`] if staff waived
-    /// a part.
+    /// Returns the paid amount and its tax for each tax rate above 0. That is less than
+    /// [`Self::tax_shares`] if staff waived a part, and empty if the order was never paid.
     pub fn paid_tax_shares(&self) -> Vec<TaxShare> {
         let taxed = self.paid_by_rate().into_iter().filter(|(rate, part)| *rate > 0 && part.0 > 0);
         taxed.map(|(basis_points, (gross, tax))| TaxShare { basis_points, gross, tax }).collect()

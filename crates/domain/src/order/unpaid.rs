@@ -66,8 +66,9 @@ pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> b
     })
 }
 
-/// Returns whether a paid order without a parcel can be treated as complete: the return window has
-/// passed since each of its sales closed, or since the payment for a line without a sale.
+/// Returns whether a paid, open order without a parcel or an undecided withdrawal can be treated as
+/// complete: the return window has passed since each of its sales closed, or since the payment for
+/// a line without a sale. Always false without `Feature::LinesApart`.
 fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
         return false;
@@ -131,7 +132,8 @@ fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize
     base.saturating_sub(ended).saturating_add(begun).min(limit)
 }
 
-/// Returns the orders of a customer that were unpaid before this decision, or that it has written.
+/// Returns the orders of a customer that were unpaid before this decision, and those that it has
+/// written, whatever their status. An order can appear twice.
 pub(crate) fn of_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<Order>> {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));

@@ -13,8 +13,9 @@ use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
-/// Ends an unpaid order. If its payment link in the external shop may still be paid, this only
-/// starts to close the link, and the order ends later.
+/// Ends an unpaid order. If its payment link in the external shop may still be paid, this starts to
+/// close the link instead, and the order ends later. If staff caused that, its draw places are
+/// marked as blocked by staff at once.
 pub(super) fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -74,7 +74,8 @@ impl OrderWithdraw {
 
     /// Records the buyer's legal withdrawal from `units` (one count per line) as made at `at`. That
     /// cancels the order, refunds the units, requests their return, or leaves the decision to
-    /// staff. Mails an acknowledgement, unless the withdrawal only repeats an earlier one.
+    /// staff. If the order has `WITHDRAWALS_MAX` withdrawals already, this replaces the last. Mails
+    /// an acknowledgement, except for a mere repeat once `Feature::LegalPeriods` is on.
     pub(super) fn record<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -119,7 +120,7 @@ impl OrderWithdraw {
     }
 
     /// Returns how many units of each line the withdrawal covers: all of them if it names no lines
-    /// or the order is unpaid. Refuses units that the order does not have.
+    /// or the order is unpaid. Refuses if the order has no units left, or fewer than are named.
     fn units(&self, order: &Order) -> Result<Vec<u32>, Refusal> {
         let all: Vec<_> = order.lines.iter().map(|line| order.units_of(line)).collect();
         if all.iter().all(|units| *units == 0) {
@@ -183,7 +184,8 @@ fn effect_of<V: View>(
 }
 
 /// Returns the refund for withdrawing from `units`: their price plus any shipping fee that is no
-/// longer needed, or all the remaining money if no units are left.
+/// longer needed, capped at the money that can still be refunded. If no units would be left,
+/// returns all of that money.
 fn refund_for(order: &Order, units: &[u32]) -> i64 {
     let (price, left) =
         (price_of(order, units).saturating_add(needless_fee(order, units)), refundable(order));

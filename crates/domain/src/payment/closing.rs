@@ -12,8 +12,10 @@ use crate::view::View;
 /// How much longer an order is held, each time that its timer finds it paid for another total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
 
-/// Starts to close the payment link of an unpaid order, and records how the order will end. Returns
-/// `true` if the order must wait for the link to close, and `false` if it can end now.
+/// If the order is unpaid and has a payment link that may still be paid, starts to close the link,
+/// records how the order will end, and returns `true`: the order must wait. Only a call-off
+/// replaces an ending that was recorded earlier. Otherwise changes nothing and returns `false`: the
+/// order can end now.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();

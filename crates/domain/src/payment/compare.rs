@@ -30,8 +30,9 @@ use crate::view::View;
 /// After this many failed links, no other is made until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
 
-/// Records the external shop's report about a payment link, and pays, confirms or ends the order
-/// accordingly.
+/// Records the external shop's report about a payment link, and pays, confirms or ends the order,
+/// or opens a review, accordingly. Refuses an unknown link. Ignores the report of a call that is no
+/// longer the current one, unless `applies_when_stale` accepts it.
 pub(super) fn apply<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -129,7 +130,8 @@ fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
 }
 
 /// Checks whether the response to an outdated request must still be applied. Responses can arrive
-/// out of order; a stale one counts only if it reveals a new link or a new payment.
+/// out of order. A stale one counts only if it reveals a new link or a payment, and the link is not
+/// already known to have taken money.
 fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     let has_taken_money =
         link.phase.pays() || link.phase.is_flagged() || link.phase == Phase::Moved;
@@ -137,8 +139,9 @@ fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     !has_taken_money && (report.seen.state.is_paid() || is_new_link)
 }
 
-/// Merges a new report about the external shop's order with the previous one, which supplies a
-/// missing number or host. A deleted order also keeps its total.
+/// Merges a new report about the external shop's order with the previous one. The first known host
+/// is kept, and so is the previous number if the new report has none. A deleted order changes only
+/// its state.
 fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> ExternalOrderState {
     let Some(known) = known else { return new.clone() };
     let shop = known.shop.clone().or_else(|| new.shop.clone());
@@ -242,8 +245,9 @@ fn dispute(order: &mut Order, number: u32) {
     }
 }
 
-/// Schedules the cancellation of an order whose payment link was closed in the external shop. It
-/// takes effect after the link's grace period.
+/// Schedules the cancellation of an order whose payment link was closed in the external shop, and
+/// drops any dispute about its total. The order ends once no link may still be paid. An ending that
+/// was already scheduled is kept.
 fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -255,9 +259,10 @@ fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Extends the payment deadline of an order whose buyer chose a bank transfer in the external shop,
-/// notifies the buyer, and drops any pending end of the order. Does so once per order, and only if
-/// a time for such transfers is configured.
+/// Holds an order for a bank transfer that its buyer chose in the external shop: drops any pending
+/// end, moves the payment deadline, and notifies the buyer. An order that was not ending and has
+/// enough time keeps its deadline, without a mail. Acts once per order, and only if a time for such
+/// transfers is configured.
 fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let Some(hold_ms) = transfer_ms(draft) else { return };
     let extra = &mut order.payment.extra;
@@ -275,8 +280,9 @@ fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     }
 }
 
-/// Ends the order if it was only waiting for its payment links to close. Otherwise starts a new
-/// link if the buyer has requested one, and stores the order.
+/// Ends the order if it was only waiting for its payment links to close. Otherwise stores it, after
+/// starting any new link that the buyer has requested and `open_next` allows. After repeated
+/// failures, no link is started until the buyer asks again.
 fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let extra = &mut order.payment.extra;
     let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);

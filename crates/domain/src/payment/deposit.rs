@@ -26,9 +26,10 @@ pub(super) fn arrived<V: View>(
     Transfer { amount, received_at, reference, status: TransferStatus::Received }
 }
 
-/// Records a bank transfer for an order in any status, and tells the buyer what became of it. The
-/// money counts towards an unpaid order, which becomes paid once its total is covered. Money that
-/// the order does not need is owed back.
+/// Records a bank transfer for an order in any status. The money counts towards an unpaid order,
+/// which becomes paid once its total is final and covered. For any other order, it first pays what
+/// staff had waived, and the rest is owed back. The buyer is notified, unless all of it went to a
+/// waived amount.
 pub(super) fn receive<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -40,8 +41,8 @@ pub(super) fn receive<V: View>(
 }
 
 /// Applies `amount` of an already recorded transfer to the order. An unpaid order adds it to its
-/// deposit, and is paid once that covers the total. For any other order, the money first pays what
-/// staff had waived, and the rest must be refunded.
+/// deposit, and is paid once that covers the total, unless it still lacks an address. For any other
+/// order, the money first pays what staff had waived, and the rest must be refunded.
 pub(super) fn allocate<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -109,7 +110,7 @@ pub(super) fn waive<V: View>(
 }
 
 /// Marks the order as paid if its bank transfers now cover its total, as they may after a change of
-/// address. Otherwise returns it unchanged.
+/// address. Returns it unchanged if they do not, or if it still lacks an address.
 pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }

@@ -266,7 +266,8 @@ impl External {
     }
 
     /// Returns whether the order waits for a bank transfer that its buyer has chosen in the
-    /// external shop. Only the newest payment link counts, and only until it is closed.
+    /// external shop. Only the newest payment link counts, and only until it is closed. Always
+    /// false once the order has reached a final status.
     pub fn awaits_transfer(&self) -> bool {
         !self.is_final
             && self.links.last().is_some_and(|it| {
@@ -281,7 +282,8 @@ impl External {
     }
 
     /// Schedules a new status request for every payment link that the external shop has reported
-    /// on. `news` is the revision of the log entry that asks for it.
+    /// on, although a `Moved` link is never read. `news` is the revision of the log entry that asks
+    /// for it.
     pub(crate) fn read_again(&mut self, news: Revision) {
         for link in self.links.iter_mut().filter(|it| it.seen.is_some()) {
             link.news = Some(news);
@@ -305,8 +307,8 @@ impl External {
         }
     }
 
-    /// Starts a new payment link if the buyer has requested one, no earlier link can still be paid,
-    /// and the limit on links is not reached.
+    /// Starts a new payment link if the buyer has requested one, every earlier link is over or has
+    /// taken money that does not pay for the order, and the limit on links is not reached.
     pub(crate) fn open_next(&mut self) {
         let is_free = |it: &PaymentLink| it.phase == Phase::Over || it.phase.is_flagged();
         if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {

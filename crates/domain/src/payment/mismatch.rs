@@ -13,7 +13,7 @@ use crate::seeded::orders as seeded;
 
 /// Returns the range of totals in the external shop that match our total `ours`. That shop may
 /// round each of the order's `amounts` (its lines and its shipping fee) by one minor unit, and may
-/// add tax if `adds_tax`.
+/// add up to 100 % tax if `adds_tax`. A total of 0 never matches.
 pub fn allowed_totals(ours: i64, amounts: usize, adds_tax: bool) -> RangeInclusive<i64> {
     let rounding = i64::try_from(amounts).unwrap_or_default();
     let most = if adds_tax { ours.saturating_mul(2) } else { ours };
@@ -37,8 +37,9 @@ pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -
 }
 
 /// Checks whether payment link `number`, which is being closed, should stay open if its buyer turns
-/// out to have chosen a bank transfer. `transfer_ms` is how long the shop holds units for a
-/// transfer. A cancellation does not wait for one.
+/// out to have chosen a bank transfer. It must be the newest link of an unpaid order, and have been
+/// offered. An order that is expiring waits only once, and only if `transfer_ms`, the time that the
+/// shop allows for a transfer, is set. A cancellation never waits.
 pub fn stays_open_for_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let was_held =

@@ -16,7 +16,8 @@ use crate::view::View;
 
 /// Marks `order` as paid with money that reached the external shop too late for `late`, the ended
 /// order that it replaces. Moves the paid link from `late` to `order`, and updates their staff
-/// reviews. Stores `order` unchanged if it awaits no payment, or `late` had no external checkout.
+/// reviews. If `order` awaits no payment, or `late` had no external checkout, only clears the
+/// review of `late` and stores `order` unchanged.
 pub(crate) fn take_over<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -60,8 +61,10 @@ pub(crate) fn take_over<V: View>(
     pay(draft, order)
 }
 
-/// Marks an order as paid in the external shop, and confirms it if that shop has already shipped
-/// it. Records no capture, because the external shop has the money.
+/// Marks an order as paid in the external shop, and starts to close its other links. Confirms it if
+/// that shop has already shipped it, unless a different total awaits review. If its sale was called
+/// off meanwhile, the order stands and is listed for staff. Records no capture, because the
+/// external shop has the money.
 pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {

@@ -70,7 +70,8 @@ impl Rule for TransferReverse {
 
 impl TransferReverse {
     /// Returns the corrected transfer that takes the place of the wrong one, if staff gave an
-    /// amount or a time.
+    /// amount or a time. Refuses if either is out of range, or the order has reached its limit of
+    /// transfers or refunds.
     fn replacement<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -100,6 +101,7 @@ fn update_paid_at(order: &mut Order, reversed: &Transfer) {
 }
 
 /// Marks the transfer with this number, counted from 1, as reversed, and returns a copy of it.
+/// Refuses if there is no such transfer, or it is already reversed.
 fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
     let position = usize::try_from(number).ok().and_then(|it| it.checked_sub(1));
     let transfers = &mut order.payment.balance_mut().transfers;
@@ -112,8 +114,9 @@ fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
     Ok(transfer.clone())
 }
 
-/// Takes the transfers that are still owed back out of an order that ended unpaid, and returns them
-/// as one transfer for the order that reinstates it. Returns `None` if there is no such money.
+/// Takes the transfers that are still owed back out of an order that ended unpaid, as far as
+/// `take_unspent` can remove them, and returns them as one transfer for the order that reinstates
+/// it. Returns `None` if it removed nothing.
 pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
     let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
@@ -143,8 +146,9 @@ fn take_unspent(order: &mut Order, most: i64) -> i64 {
     taken
 }
 
-/// Returns the position and the amount of the last capture, if it came from the balance and all of
-/// it is still owed.
+/// Returns the position and the amount of the last capture, if it came from bank transfers and all
+/// of it is owed, with every refund still pending. The capture that paid for a sold or returned
+/// order never counts.
 fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
     let payment = &order.payment;
     let (position, capture) = (0u32..).zip(&payment.captures).last()?;
@@ -157,7 +161,8 @@ fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
 }
 
 /// Lowers the last capture and its pending refunds by `part`, and removes whatever reaches 0.
-/// `position` is that capture's index. If it is 0, the order then counts as never paid.
+/// `position` is that capture's index. If `position` is 0, the order then counts as never paid,
+/// even if some of the capture remains.
 fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     let payment = &mut order.payment;
     if let Some(capture) = payment.captures.last_mut() {

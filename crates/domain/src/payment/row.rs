@@ -366,12 +366,14 @@ impl Payment {
         self.captures.get(usize::try_from(position).ok()?)
     }
 
-    /// Returns the time of arrival that staff entered for a capture, if any.
+    /// Returns the time of arrival that staff entered for a capture at feature level 4, if any.
+    /// Later levels record that time in the transfers of the balance instead.
     pub fn received_at(&self, capture: u32) -> Option<Millis> {
         self.extra.received.iter().find(|it| it.0 == capture).map(|it| it.1)
     }
 
     /// Returns whether a failed refund has left money owed, and no other is under way for it.
+    /// Ignores refunds from feature level 1 that have no entry in the list of refunds.
     pub fn has_refund_to_retry(&self) -> bool {
         let mut positions = (0u32..).zip(&self.captures).map(|(position, _)| position);
         positions.any(|it| !self.is_unlisted(it) && self.shortfall(it) > 0)

@@ -103,9 +103,9 @@ impl Rule for PaymentLook {
     }
 }
 
-/// Schedules a new status request for the payment links of the order `next`, and of each order that
-/// reinstated it in turn. The external shop knows a link only by the original order, so its
-/// notification may concern any of these.
+/// Follows the chain of reinstatements from the order `next`, and schedules a new status request
+/// for the payment links of each order that took its links over from an earlier one. The external
+/// shop knows a link only by the original order, so its notification may concern any of these.
 fn read_reinstated_again<V: View>(draft: &mut Draft<'_, V>, mut next: Option<OrderId>) {
     while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
         let mut order = Arc::unwrap_or_clone(order);

@@ -16,7 +16,8 @@ const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
 /// How far the clock of the sender may be ahead.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 
-/// Refuses a time of arrival that is in the future, or more than a year ago.
+/// Refuses a time of arrival that is more than a year ago, or more than a minute in the future.
+/// That minute allows for clock skew.
 pub(super) fn require_recent<V: View>(
     draft: &Draft<'_, V>,
     received_at: Option<Millis>,

@@ -73,8 +73,9 @@ impl Rule for TransferAdd {
     }
 }
 
-/// Places an order that has ended again, and pays it with this transfer and with any earlier ones that
-/// were not paid back yet. The buyer gets only the confirmation of the payment.
+/// Places an order that has ended again, and pays it with this transfer and with any earlier ones
+/// that were not paid back yet. The buyer gets only the confirmation of the payment. Refuses if the
+/// order cannot be reinstated or lacks an address, or the money does not cover its total.
 fn reinstate_and_pay<V: View>(
     draft: &mut Draft<'_, V>,
     mut ended: Order,

@@ -99,7 +99,8 @@ impl Booking {
     }
 }
 
-/// Returns whether the sale is a draw in which the customer has an entry, for any variant.
+/// Returns whether the sale is a draw in which the customer has an entry that is still waiting, for
+/// any variant.
 fn has_entered(view: &impl View, sale: &Sale, customer: UserId) -> bool {
     if sale.extra.admission.draw.is_none() {
         return false;

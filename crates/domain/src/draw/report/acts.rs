@@ -348,8 +348,9 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
         || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
 }
 
-/// Adds an intervention to `found` if staff ordered units of the sale ahead of its entrants, or
-/// changed a winner's order. `is_waited_for` says whether entrants are still waiting.
+/// Adds one intervention to `found` if staff ordered units of the sale ahead of waiting entrants,
+/// or gave a winner's order less time to pay, another address, another customer or a higher total.
+/// `is_waited_for` says whether entrants are still waiting.
 fn find_order_acts<V: View>(
     draft: &Draft<'_, V>,
     sale: &Sale,
@@ -388,8 +389,10 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
     order.lines.iter().find(|it| it.pool == PoolId::Sale(sale) && it.extra.draw_place.is_some())
 }
 
-/// Adds to `found` the units that staff moved out of the draw, into it, or back from a winner.
-/// `is_waited_for` says whether entrants are still waiting.
+/// Adds to `found` the units that staff withdrew while entrants wait (`is_waited_for`), took back
+/// from a winner who did not ask to return them, or held back. Units count as held back if they
+/// return from scrap after the freeze, or are added to a draw without stock once the order of its
+/// waiting entrants is known.
 fn find_stock_acts<V: View>(
     draft: &Draft<'_, V>,
     draw: &Draw,

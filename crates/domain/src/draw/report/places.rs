@@ -132,7 +132,8 @@ pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
 }
 
 /// Sets the status of the draw place that won this order line, if any, after the line was paid for
-/// or lost units. A place that the shop removed keeps that status.
+/// or lost units. A place that the shop removed keeps that status. If staff blocked the place,
+/// `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
 pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
@@ -220,7 +221,7 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
 
 /// Records an entry's new status for the draw's report: in its place if the draw has reached it,
 /// and otherwise in an `EarlyStatus` row that applies once it does. Does nothing for an entry
-/// outside a draw.
+/// outside a draw, without `Feature::DrawReports`, or if the draw was frozen without a report.
 fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
