@@ -29,8 +29,9 @@ pub(super) fn is_our_export(table: &Table) -> bool {
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
 }
 
-/// Returns whether a text has the shape of our order numbers, give or take a character. If it names
-/// no order, it is more likely a typing error than another shop's number.
+/// Checks whether a text looks like one of our order numbers: 5 to 8 characters before any hyphen,
+/// with both letters and digits. If such a text names no order, it is more likely a typing error
+/// than another shop's number.
 pub(super) fn is_like_our_number(text: &str) -> bool {
     let text = code::id(text);
     let head = text.trim_start_matches('#').split('-').next().unwrap_or_default().as_bytes();

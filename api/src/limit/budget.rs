@@ -190,7 +190,8 @@ impl Budgets {
     }
 
     /// Takes a concurrency slot in `budget`, waiting up to a short time that depends on the budget.
-    /// Fails if no slot becomes free.
+    /// Fails with `overloaded` if no slot becomes free. For `Budget::Unbounded`, takes no slot and
+    /// returns `None`.
     pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
         let (slots, wait_ms) = match budget {
             Budget::Unbounded => return Ok(None),

@@ -92,7 +92,8 @@ impl Pool {
     }
 
     /// Leases `units` of the pool, or returns `None` if they do not become free within `wait`. The
-    /// per-client limit applies only if `client` is given.
+    /// per-client limit applies only if `client` is given and at least a quarter of the pool is in
+    /// use.
     pub(super) async fn take(
         &self,
         client: Option<Client>,
@@ -122,7 +123,8 @@ impl Pool {
         Some(Lease { _units: units, _share: share })
     }
 
-    /// Returns the client that holds the most, if more than two thirds of the pool are in use.
+    /// Returns the client that uses the most of its share, if more than two thirds of the pool are
+    /// in use. Units leased while less than a quarter was in use count against no share.
     pub(super) fn largest_holder_if_short(&self) -> Option<Client> {
         if 3 * self.used() <= 2 * self.size {
             return None;

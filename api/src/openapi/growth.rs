@@ -18,8 +18,9 @@ pub(super) fn or_other(known: Value) -> Vec<Value> {
     ]
 }
 
-/// Lets every enum in these response schemas, and in those that they refer to, also have other values. The
-/// enums themselves keep their names and values, so that generated clients still have constants for them.
+/// Lets every named enum that these response schemas refer to, directly or indirectly, also have
+/// other values. The enums themselves keep their names and values, so that generated clients still
+/// have constants for them.
 pub(super) fn open_enums(schemas: &mut Map<String, Value>, mut responses: Vec<String>) {
     let enums: BTreeSet<_> = schemas
         .iter()

@@ -201,8 +201,9 @@ impl Spec {
         }
     }
 
-    /// Returns whether the route's connections are exempt from eviction. That covers purchases,
-    /// payments, provider callbacks, and reading a draw in order to verify it.
+    /// Returns whether the route's connections are exempt from eviction when they stall. Idle ones
+    /// can still be evicted. That covers purchases, payments, provider callbacks, and reading a
+    /// draw in order to verify it.
     pub(crate) fn is_protected(&self) -> bool {
         matches!(self.budget, Budget::Purchase | Budget::Payment | Budget::Callback)
             || self.operation.name == op::get_draw::OPERATION.name
@@ -221,7 +222,8 @@ impl Spec {
         if self.operation.verb == Verb::Get { KeyRule::Unused } else { self.key }
     }
 
-    /// Returns how the route treats `If-Match`. Every route that changes an order accepts it.
+    /// Returns how the route treats `If-Match`. Every route that changes the order in its path
+    /// accepts the header without requiring it.
     pub(crate) fn if_match_rule(&self) -> IfMatch {
         if self.changes_an_order() { IfMatch::Accepted } else { self.if_match }
     }

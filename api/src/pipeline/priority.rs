@@ -102,7 +102,9 @@ pub(super) async fn priority_of(app: &App, tokens: &BrowserTokens) -> Priority {
     rank(app, caller_of(app, tokens).await)
 }
 
-/// Returns the account that a request's token or cookies name, judged by their signature alone.
+/// Returns the account that a request's token or cookies name. Does not check whether an access
+/// token or API key has been revoked, so the result must not grant access. A refresh token counts
+/// only while its session lasts.
 pub(super) fn account_of(app: &App, headers: &HeaderMap) -> Option<UserId> {
     app.keyring.follow().ok()?;
     if let Ok(Some(bearer)) = bearer(app, headers) {

@@ -25,6 +25,8 @@ pub(super) struct RateLimits<'a> {
 impl<'a> RateLimits<'a> {
     /// Counts the request against the rate limit of the client's address, and fails if that is
     /// exceeded. Public reads for a top-priority user's page count against that user instead.
+    /// Exempt clients are not counted, and an address that all clients share is counted only on the
+    /// routes that `limited_address` selects.
     pub(super) fn check_client(
         &mut self,
         app: &'a App,
@@ -53,8 +55,8 @@ impl<'a> RateLimits<'a> {
         self.enforce(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
     }
 
-    /// Refunds the request to its address and account rate limits if the error is not the client's
-    /// fault.
+    /// Refunds the request to its address and account rate limits if it failed with `auth_busy`, or
+    /// if it is an authentication request that met an overloaded or unavailable node.
     pub(super) fn refund(
         &mut self,
         app: &App,

@@ -44,12 +44,15 @@ pub(super) async fn run(
     CURRENT.scope(standing, responding).await
 }
 
-/// Marks the current request's response as [`Protected`], so that its connection is not evicted.
+/// Marks the current request's response as [`Protected`], so that its connection is not evicted for
+/// stalling. It can still be evicted once it is idle.
 pub(super) fn protect() {
     CURRENT.try_with(|it| it.is_protected.set(true)).ok();
 }
 
-/// Returns the client that the current request's slots and memory are charged to.
+/// Returns how the current request's slots and memory are charged: to which IPv4 address or IPv6
+/// /48, and whether the request has a token. The result never identifies the caller's account.
+/// Staff, and clients that are exempt from fair sharing, are charged to no network.
 pub(crate) fn holder(caller: Option<Caller>) -> Holder {
     let network = CURRENT.try_with(|it| it.network).ok();
     Holder {

@@ -37,8 +37,9 @@ struct StoredResponse {
     revision: Option<Revision>,
 }
 
-/// Returns the response that is stored under the client's key, or runs the handler and stores its response.
-/// Errors are not stored.
+/// Returns the response that is stored under the client's key, or runs the handler and tries to
+/// store its response. Errors and oversized responses are not stored, and nothing is without a
+/// leader or `Feature::StoredResponses`. A retry then runs the handler again.
 pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     call: Call,
     key: String,

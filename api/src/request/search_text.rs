@@ -81,7 +81,8 @@ impl SearchText {
         found(runs.filter(|run| !is_inside_digits(run)).collect())
     }
 
-    /// Returns whether the text is this reference, contains it, or is a long enough part of it.
+    /// Returns whether the text equals this reference, or one contains the other and the shorter
+    /// has at least `PART_CHARS_MIN` characters.
     pub(crate) fn matches_reference(&self, reference: &str) -> bool {
         let (text, reference) = (&self.compact, words_of(reference).concat());
         let is_in = |part: &str, whole: &str| {
@@ -93,7 +94,7 @@ impl SearchText {
     }
 
     /// Returns whether each word of the text occurs in this name, or the text contains two words of
-    /// the name.
+    /// the name. A single character is too short to match as part of a name.
     pub(crate) fn matches_name(&self, name: &str) -> bool {
         let words = words_of(name);
         let compact = words.concat();
@@ -102,13 +103,16 @@ impl SearchText {
         is_part || words.iter().filter(|it| self.words.contains(it)).count() > 1
     }
 
-    /// Returns whether the text contains this whole e-mail address.
+    /// Returns whether the text contains all the words of this e-mail address in a row, whatever
+    /// the punctuation between them.
     pub(crate) fn matches_email(&self, email: &str) -> bool {
         let words = words_of(email);
         self.words.windows(words.len().max(1)).any(|it| it == words)
     }
 
-    /// Returns whether the text is this phone number or its end, with or without a country code.
+    /// Returns whether this phone number ends with the digits in the text, of which there must be
+    /// at least `PART_CHARS_MIN`. Only the last `PHONE_DIGITS` are compared, so that a country code
+    /// makes no difference.
     pub(crate) fn matches_phone(&self, phone: &str) -> bool {
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
         let (typed, stored) = (digits(&self.compact), digits(phone));

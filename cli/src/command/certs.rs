@@ -114,7 +114,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Requests new ACME certificates, waits for the orders, and prints their results.
+/// Requests new ACME certificates, waits for the orders, and prints their results. Does not wait
+/// for a secondary name that has a problem and no certificate yet. The exit code and the JSON
+/// output cover only the primary name.
 async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     let client = || remote.operator_client();
     client()?.send_ok(op::renew_certificate()).await?;
@@ -135,7 +137,9 @@ async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     Ok(if first.problem.is_none() { Exit::Done } else { Exit::Refused })
 }
 
-/// Waits until the certificate order for `name` has ended, and prints its progress.
+/// Waits until the certificate order for `name` has ended, successfully or not, and returns its
+/// status. Meanwhile prints what holds up a first certificate. Fails after `ORDER_TIME`, or if the
+/// name is removed.
 ///
 /// `name` defaults to the shop's address. The wait can be longer than an access token is valid, so
 /// `client` is called for each request.

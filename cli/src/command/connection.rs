@@ -241,9 +241,10 @@ impl Options {
     }
 }
 
-/// Prompts for the settings of connection `name` that `change` lacks. If no options were given
-/// (`is_bare`), it also asks for optional ones. `is_new` means that the connection is not stored
-/// yet.
+/// Prompts for settings of connection `name` that `change` lacks. If the connection is not stored
+/// yet (`is_new`), asks for the required ones. If no options were given (`is_bare`), asks for those
+/// and for common optional ones. Otherwise asks only for secrets: those that go with a given user
+/// or key, and that of `external`.
 fn ask(
     name: &str,
     change: &mut ConnectionChange,

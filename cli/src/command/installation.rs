@@ -82,8 +82,8 @@ pub(super) struct Started {
 }
 
 impl Started {
-    /// Creates enough invitations to bring the shop to three hosts, and prints and returns their
-    /// tokens.
+    /// Creates enough invitations to bring the shop to three hosts, and returns their tokens. Also
+    /// prints them, unless the output is JSON.
     pub(super) async fn invite_hosts(&self) -> anyhow::Result<Vec<String>> {
         let mut tokens = Vec::new();
         for _ in self.installation.members.len()..HOSTS {
@@ -100,7 +100,8 @@ impl Started {
 }
 
 /// Starts the node with systemd, or prints the command for that, and waits until it is ready and
-/// `is_done` holds. Returns `None` if there is no systemd and the node was not started by hand.
+/// `is_done` holds. Fails if the service fails, or after `READY_TIME`. Without systemd, returns
+/// `None` if the node is not running: after `START_TIME`, or at once if the output is JSON.
 pub(super) async fn start(
     paths: &InstallPaths,
     config: &Config,

@@ -111,7 +111,7 @@ fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
 }
 
 /// Checks that a host which has already joined matches the arguments, and returns its `config`, so
-/// that `join` can continue without a token.
+/// that `join` can continue without a token. Fails if the host has founded a shop instead.
 fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, ExitError> {
     let settings = &config.settings;
     if settings.nodes.len() <= 1 {
@@ -205,8 +205,9 @@ fn read_token() -> anyhow::Result<Token> {
     Ok(text.parse().map_err(|why| ExitError::new(Exit::Refused, why))?)
 }
 
-/// Listens on the node's future ports, so that a member can test them. Returns the listener tasks,
-/// which stop when dropped, and the join request without its secret.
+/// Listens on the node's future peer port, and on ports 80 and 443 if possible, so that a member
+/// can test them. Fails unless the peer and API ports are free. Returns the listener tasks, which
+/// stop when dropped, and the join request without its secret.
 async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
     let (echo, mut echoing) = (format!("{:032x}", rand::random::<u128>()), JoinSet::new());
     let (address, peer_port) = (args.address, args.peer_port);
@@ -234,7 +235,8 @@ async fn serve_echo(listener: TcpListener, echo: String) {
 }
 
 /// Sends the join request to the token's members in turn, until one admits or refuses this host.
-/// Sets `may_be_used` if a failed attempt may have redeemed the invitation.
+/// Gives up after one round, or after `RETRY_TIME` if members keep asking for a retry. Sets
+/// `may_be_used` if a failed attempt may have redeemed the invitation.
 async fn request_admission(
     token: &Token,
     request: &JoinRequest,

@@ -55,7 +55,7 @@ fn find(wanted: &str) -> Result<&'static File, String> {
     }
 }
 
-/// Prints the name and the title of each page.
+/// Prints the name and the title of each page, or only the name for `Format::Ids`.
 fn list(format: Format) {
     let named = File::all().iter().filter(|file| !file.name().is_empty());
     let pages = named.filter_map(|file| Some((file.name(), file.title()?)));

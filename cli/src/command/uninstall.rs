@@ -142,8 +142,10 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Determines whether this host's node is still a cluster member. Fails if the node runs without
-/// systemd and has to be stopped by hand first.
+/// Classifies this host's node: `Shared` if its cluster has other members, `Last` if it is the only
+/// one, `Ended` if it was removed or has no data, and `Unknown` if it does not answer. In place of
+/// `Last` or `Unknown`, fails if the node runs without systemd, because it has to be stopped by
+/// hand first.
 async fn membership(paths: &InstallPaths, config: &Config) -> anyhow::Result<Membership> {
     let data_dir = config.settings.data_dir();
     if DataDir::is_removed(&data_dir) || !permit::is_in_use(&data_dir)? {
@@ -200,8 +202,9 @@ fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
     paths.into_iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Drains this host's node, removes it from the cluster, and waits until it has recorded that in
-/// its data directory. If the removal fails, tries to undo the drain.
+/// Tries to drain this host's node, removes it from the cluster, and waits up to `EXIT_TIME` for it
+/// to record that in its data directory. Succeeds without that record if the cluster has confirmed
+/// the removal. If the removal fails, tries to undo the drain.
 async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> anyhow::Result<()> {
     let own = shop.members.iter().find(|it| it.name == shop.node);
     let id = &own.context("the node is not among the members of its cluster")?.id.to_string();

@@ -87,8 +87,9 @@ impl InstallPaths {
         self.is_system && unit::is_systemd_running()
     }
 
-    /// Loads this host's settings; `None` if the host is not set up. Fails if the file was not
-    /// written by `init --address` or `join`.
+    /// Loads this host's settings. Returns `None` if the file is missing or is the package's
+    /// unedited default. Fails if it looks written by hand: it has no entry for this node, or does
+    /// not name the master key file that `init --address` and `join` use.
     pub(crate) fn installed(&self) -> Result<Option<Config>, ExitError> {
         let (file, mut config) = (self.settings_file(), Config::default());
         if !file.exists() || fs::read_to_string(&file).is_ok_and(|text| text == PACKAGED) {
@@ -287,8 +288,8 @@ impl InstallPaths {
         create().with_context(|| format!("cannot create {}", dir.display()))
     }
 
-    /// Returns the ids of the user `firstcome` and its group; `None` with `--dir`, which installs
-    /// no user.
+    /// Returns the ids of the user `firstcome` and its group, and fails if that user does not exist
+    /// yet. Returns `None` with `--dir`, which installs no user.
     fn owner(&self) -> anyhow::Result<Option<(u32, u32)>> {
         let id = |which| anyhow::Ok(unit::run("id", &[which, USER])?.parse()?);
         self.is_system.then(|| Ok((id("-u")?, id("-g")?))).transpose()

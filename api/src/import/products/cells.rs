@@ -189,8 +189,9 @@ impl<'a> Reader<'a> {
         currency.map(|_| price)
     }
 
-    /// Returns the line's sale price cell if it is filled and not 0, and otherwise its regular
-    /// price cell. Notes in the report when a sale price differs from the regular price.
+    /// Returns the line's price cell in `column`. If that cell is empty or 0 and the line has a
+    /// regular price, returns the regular price instead. Notes in the report when a sale price is
+    /// used that differs from the regular price.
     fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
         let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
         match (own, regular) {

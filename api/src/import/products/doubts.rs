@@ -82,9 +82,11 @@ const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one siz
 const WORD_CHARS_MAX: usize = 20;
 
 /// Adds warnings to the `doubts` of each product family: for unrecognised columns that may affect
-/// its visibility, price or options, and for a price that is empty or 0. If the file uses this
-/// shop's own column titles (`has_our_titles`), unrecognised columns and a price of 0 only get a
-/// note in the report.
+/// its visibility, price or options, for a price of 0, and for a variant without a price whose
+/// parent has none either.
+///
+/// Some findings only get a note in the report: a differing list price, a price of 0 in this shop's
+/// own format, and all unrecognised columns if the file uses this shop's titles (`has_our_titles`).
 pub(super) fn mark(
     table: &Table,
     has_our_titles: bool,
@@ -130,7 +132,8 @@ pub(super) fn mark(
     }
 }
 
-/// Marks a sale price as doubtful if its line has a date in an unknown column, because the sale may be over.
+/// Marks a sale price as doubtful if its line has a date in an unknown column, because the sale may
+/// be over. Ignores columns that date the record itself (`RECORD_DATE`).
 pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     let has_word =
         |title: &str, words: &str| words.split(' ').any(|it| title.to_lowercase().contains(it));
@@ -249,8 +252,8 @@ fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
         || (price / 2..=price.saturating_mul(2)).contains(&amount)
 }
 
-/// Guesses whether a cell holds variant options: only known sizes, or a list of at least three
-/// short words.
+/// Guesses whether a lowercase cell holds variant options: only known sizes, or at least three
+/// short words separated by `,`, `;` or `|`.
 fn has_options(word: &str) -> bool {
     let parts: Vec<_> = word.split([',', ';', '|', '/']).map(str::trim).collect();
     let is_size = |part: &&str| SIZES.split(' ').any(|size| size == *part);

@@ -91,7 +91,8 @@ impl Connections {
     /// Otherwise returns `None`, and the client may stay connected.
     ///
     /// Evicting the longest idle connection instead would always hit the client that polls next.
-    /// Reconnection times are evenly spaced, so the delay grows with the number of clients.
+    /// Reconnection times are evenly spaced, so the delay grows with the number of clients, up to
+    /// `RECONNECT_WAIT_MAX`.
     pub(crate) fn book_reconnection(&self, max: usize) -> Option<Duration> {
         let (mut state, now) = (self.state.lock(), Instant::now());
         if state.open <= max - max / 10 {
@@ -157,9 +158,9 @@ impl Slots {
         self.per_client.is_some()
     }
 
-    /// Returns the address that a peer's connections count against, or `None` if the peer is
-    /// exempt. Trusted proxies are exempt, and so are local clients unless `limits.loopback` is
-    /// set.
+    /// Returns the address that a peer's connections count against, or `None` if there is no
+    /// per-client limit or the peer is exempt. Trusted proxies are exempt, and so are local clients
+    /// unless `limits.loopback` is set.
     fn counted(&self, peer: IpAddr) -> Option<IpAddr> {
         let ((_, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
@@ -205,7 +206,8 @@ impl Slots {
         })
     }
 
-    /// Counts a new connection against its client's share of CPU time, and waits if that is used up.
+    /// Counts a new connection against its client's share of CPU time, and waits if that is used
+    /// up. Does nothing for a peer that is exempt from the per-client limit.
     pub(crate) async fn wait_for_turn(&self, peer: IpAddr) {
         let turns = &self.connections.turns;
         if let Some(address) = self.counted(peer).filter(|it| turns.count_address(*it)) {
@@ -239,7 +241,7 @@ impl Slot {
     }
 
     /// Records whether the connection is busy, idle or stalled, which decides whether it can be
-    /// evicted.
+    /// evicted. Does nothing if the connection was admitted over the limit or is already evicted.
     pub(crate) fn set(&mut self, activity: Activity) {
         if self.scope == Scope::OverLimit || self.activity.is_none_or(|it| it == activity) {
             return;

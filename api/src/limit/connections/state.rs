@@ -130,14 +130,15 @@ impl State {
         self.evictable_by_client.range(own).next().map(|(.., number)| *number)
     }
 
-    /// Evicts a stalled or idle connection of a client that is at its own limit. Returns `None` if
-    /// no connection qualifies.
+    /// Evicts a connection of `client` that is stalled, or has been idle for `IDLE_MIN`, to make
+    /// room within the client's own limit. Returns `None` if no connection qualifies.
     pub(super) fn evict_own(&mut self, client: Client) -> Option<()> {
         self.evict(self.first_of(client, Inactivity::Idle).filter(|it| self.may_evict(*it))?)
     }
 
-    /// Evicts a connection from a full node: one of the largest client's, or else the longest idle
-    /// one. Returns `None` if no connection qualifies.
+    /// Evicts a connection from a full node. Prefers a stalled or idle connection of the largest
+    /// clients that hold at least `LARGE` connections. Otherwise evicts the longest idle
+    /// connection, if it has been idle for `IDLE_MIN`. Returns `None` if no connection qualifies.
     pub(super) fn evict_any(&mut self) -> Option<()> {
         let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
         let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Inactivity::Idle));

@@ -166,8 +166,8 @@ impl Call {
         Ok(Some(digits.parse().unwrap_or(u64::MAX)))
     }
 
-    /// Returns whether the route checks `If-Match`, and the request has one that can match no
-    /// version.
+    /// Returns whether the route declares `If-Match` in `Spec::if_match`, and the request has one
+    /// that can match no version.
     pub(super) fn has_malformed_if_match(&self) -> bool {
         self.route.if_match != IfMatch::Unused
             && matches!(self.if_match_sent(), Err(_) | Ok(Some(u64::MAX)))

@@ -296,8 +296,8 @@ async fn order_file(
 
 /// Requires the permission `pii:reveal` and a `reason`, and records in the audit log who exports
 /// the addresses of which orders. If the export is for shipping labels and the feature level
-/// supports that, also stores which orders it covers and returns the time of that record. Otherwise
-/// returns `None`.
+/// supports that, also stores which parcels it covers, if any, and returns the time of the record.
+/// Otherwise returns `None`.
 async fn note_addresses(
     call: &Call,
     search: OrderSearch,

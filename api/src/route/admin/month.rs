@@ -92,8 +92,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// Sums sales and refunds by country and tax rate for the month in the query, by default the
-/// current one.
+/// Sums sales and refunds by currency, country and tax rate for the month in the query, by default
+/// the current one, in the shop's time zone. In production, test orders are left out.
 async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     let Read { value: zone, revision } = call.read(zone_of).await?;
     let first = match call.query.get("month") {
@@ -131,8 +131,9 @@ fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
 }
 
 /// Adds to `sums` the transactions in `period` that were recorded below feature level 5, which the
-/// stored tax sums do not include. Reads stored transactions up to revision `until`, and takes tax
-/// rates from their orders. A shop that began at feature level 5 has no such transactions.
+/// stored tax sums do not include. Reads stored transactions up to revision `until`, rebuilds older
+/// ones from their orders, and takes tax rates from the orders. A shop that began at feature level
+/// 5 has no such transactions.
 async fn add_before_level_5(
     call: &Call,
     period: &Range<Millis>,
@@ -166,6 +167,7 @@ async fn add_before_level_5(
 }
 
 /// Groups tax sums into one report line per currency, country and rate, with its sales and refunds.
+/// Omits a line if both are zero.
 fn lines(sums: &[TaxLine]) -> Vec<MonthLine> {
     let mut groups = BTreeMap::<_, [(i64, i64); 2]>::new();
     for TaxLine { group, gross, tax } in sums {

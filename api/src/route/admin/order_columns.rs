@@ -113,8 +113,9 @@ fn name_of(order: &Order) -> Cell {
     order.number().map_or_else(|| text(&order.id), |number| text(&number))
 }
 
-/// Returns an order's row in the parcel export, or `None` if it has no address or nothing left to
-/// ship.
+/// Returns an order's row in the parcel export, or `None` if it has no address or no remaining
+/// units of a product that needs shipping. Does not check whether the order is paid or already
+/// shipped.
 pub(super) fn parcel(order: &Order, customer: &OrderCustomerBody) -> Option<Vec<Cell>> {
     let address = customer.address.as_ref()?;
     let lines = order.lines.iter().filter(|line| line.units_left() > 0 && !line.extra.no_shipping);

@@ -119,7 +119,9 @@ impl OrderSearch {
     }
 
     /// Converts the search to the stored description of which orders a label export covered.
-    /// Returns `None` if the search cannot match any parcel.
+    /// Returns `None` if the search asks for orders without a parcel, or names an unknown e-mail
+    /// address. The description omits the filters on status and attention, and a filter for
+    /// pre-orders only.
     pub(super) fn label_scope(&self) -> Option<LabelScope> {
         let OrderFilter {
             customer, pool, product, ticket_after, placed_after, placed_before, ..

@@ -94,8 +94,8 @@ async fn search(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&body, read.revision)
 }
 
-/// Searches orders for the text, newest first from the cursor `after`, until the scan or result
-/// limit is reached. `with_names` also compares personal data.
+/// Searches the orders' external references for the text, newest order first from the cursor
+/// `after`, until the scan or result limit is reached. `with_names` also compares personal data.
 async fn scan(
     call: &Call,
     text: &SearchText,
@@ -148,7 +148,8 @@ fn references(order: &Order) -> impl Iterator<Item = &str> {
     transfers.chain(captures).chain(elsewhere).chain(order.tracking_no.as_deref())
 }
 
-/// Returns whether the text names the order's recipient or its customer.
+/// Returns whether the text matches the name or phone number of the order's recipient or customer,
+/// or the customer's e-mail address.
 fn is_of_person(call: &Call, text: &SearchText, order: &Order) -> Result<bool, Problem> {
     let user = call.app.node.read(|rows| rows.get::<User>(order.customer))?;
     let address = address_of(call, order, user.as_deref())?;

@@ -34,8 +34,8 @@ routes! {
     } => events;
 }
 
-/// Streams a sale's changes as server-sent events. A client that reconnects and is up to date gets
-/// no event until something changes.
+/// Streams a sale's current state and then its changes as server-sent events. A client that
+/// reconnects and is up to date gets only heartbeats until something changes.
 async fn events(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);

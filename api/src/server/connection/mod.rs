@@ -237,7 +237,8 @@ impl Phase {
         }
     }
 
-    /// Classifies the connection as busy, idle or stalled, for eviction.
+    /// Classifies the connection as busy, idle or stalled, for eviction. A protected connection
+    /// counts as busy instead of stalled.
     fn activity(&self) -> Activity {
         let is_waiting = |since| self.is_over(since, STALLED_TIME);
         if self.in_flight.load(Ordering::Relaxed) {

@@ -119,7 +119,8 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
 
 impl Choices {
     /// Completes a restore: puts the shop on hold, reapplies later revocations, and makes `own` the
-    /// only member. Returns a report for the operator.
+    /// only member. If chosen, also raises the feature level and sets the shop's address. Returns a
+    /// report for the operator, or fails if a revocation cannot be reapplied.
     pub(crate) fn finish(
         &self,
         restore: Restore,

@@ -55,7 +55,8 @@ impl ArchiveArgs {
         self.archive.is_some()
     }
 
-    /// Adds the log archive and the replay target to `source`, if `--archive` was given.
+    /// Adds the log archive and the replay target to `source`, if `--archive` was given. A target
+    /// time or revision implies `--accept-loss`. Fails if the archive has no log for this backup.
     pub(crate) fn extend(&self, mut source: Source) -> anyhow::Result<Source> {
         let Some(dir) = &self.archive else { return Ok(source) };
         let BackupHeader { cluster_uuid, incarnation, .. } = &source.head;
@@ -132,7 +133,8 @@ impl Source {
     }
 
     /// Restores the state into `dir` for the member with this `(id, name)`, and calls `finish` to
-    /// complete it. If either step fails, the new directory is removed.
+    /// complete it. Unless loss is accepted, fails if the archive has newer history from a later
+    /// restore or recovery. On failure, the new directory is removed.
     pub(crate) fn restore<T>(
         &self,
         dir: &Path,

@@ -157,7 +157,8 @@ async fn resume(
 }
 
 /// Validates the settings, ports and DNS records, writes the first host's files, and returns its
-/// configuration. Reuses data that `uninstall` has kept.
+/// configuration. Reuses an existing master key, and data that `uninstall` has kept, unless that
+/// node was removed from its cluster.
 async fn install(
     paths: &InstallPaths,
     address: IpAddr,
@@ -249,8 +250,8 @@ async fn check_records(name: &str, address: IpAddr) -> Result<(), ExitError> {
     Ok(())
 }
 
-/// Orders the shop's certificate unless an order is running, and waits for it. Fails if the order
-/// yields no certificate.
+/// Orders the shop's certificate unless an order is running, and waits for it. Fails if the shop
+/// has no certificate afterwards.
 async fn await_certificate(
     client: &impl Fn() -> anyhow::Result<Client>,
     acme: &AcmeBody,

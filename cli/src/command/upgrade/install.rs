@@ -128,9 +128,13 @@ impl<'a> Host<'a> {
         unit::running_program(self.name).is_some_and(|it| program::is_same(program::OWN, it))
     }
 
-    /// Drains the node, replaces its program and unit, and restarts it. Rolls back if the new
-    /// program exits, unless the upgrade is already finalized. Asks for confirmation instead of
-    /// draining if the restart will interrupt the shop.
+    /// Drains the node, replaces its program and unit, and restarts it. Tries to roll back if the
+    /// new program exits, unless the upgrade is already finalized. Asks for confirmation instead of
+    /// draining if the restart will interrupt the shop. A node that does not answer is restarted
+    /// without either.
+    ///
+    /// Fails before changing anything if this program is too old, or if the cluster cannot spare
+    /// the node now.
     async fn upgrade(&self, args: &Args) -> anyhow::Result<()> {
         let running = unit::running_program(self.name);
         let old_program = running.unwrap_or_else(|| self.old_path.clone().into());
@@ -194,8 +198,9 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Saves `old_program` and the installed systemd unit for a rollback. Keeps an earlier run's
-    /// copies if `old_program` is already identical to this program.
+    /// Saves `old_program` and the installed systemd unit for a rollback. Saves nothing if
+    /// `old_program` is missing, and keeps an earlier run's copies if it is already identical to
+    /// this program.
     fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
         let [saved_program, saved_unit] = previous_files();
         if !old_program.exists()
@@ -207,8 +212,9 @@ impl<'a> Host<'a> {
         file::replace(&saved_unit, &self.old_unit, 0o644, None)
     }
 
-    /// Waits until the node is ready and stays ready. If the node exits, the inner error holds the end of
-    /// its log. `level` is updated with the cluster's feature level during the wait.
+    /// Waits until the node has been ready for `STEADY_TIME`, and fails if it runs but is not ready
+    /// after `READY_TIME`. If the node exits, the inner error holds the end of its log. `level` is
+    /// updated with the cluster's feature level during the wait.
     async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
         let (since, mut ready_since) = (Instant::now(), None);
         loop {
@@ -237,8 +243,9 @@ impl<'a> Host<'a> {
     }
 
     /// Tries to restore the saved program and systemd unit and to restart the node, and returns a
-    /// sentence for the operator about the result. Reinstalls the new program if the old one
-    /// refuses the upgraded data.
+    /// sentence for the operator about the result. Changes nothing if a package owns the program,
+    /// or if nothing was saved. Reinstalls the new program if the old one refuses the upgraded
+    /// data.
     async fn roll_back(&self) -> anyhow::Result<String> {
         let [saved_program, saved_unit] = previous_files();
         if program::is_packaged(&self.path) {

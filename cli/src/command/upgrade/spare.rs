@@ -29,8 +29,9 @@ pub(super) enum Effect {
     Outage,
 }
 
-/// Determines whether restarting this node interrupts the shop. Fails if the cluster has three or
-/// more voters, but too few of the others are ready to keep a quorum.
+/// Determines whether restarting this node interrupts the shop, which it does if the node is one of
+/// fewer than three voters. Fails if it is one of three or more, but too few of the others are
+/// ready to keep a quorum.
 pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::Result<Effect> {
     let voters: Vec<&MemberBody> =
         shop.members.iter().filter(|it| it.role == MemberRole::Voter).collect();

@@ -217,10 +217,11 @@ impl Restore<'_> {
 
     /// Restores the backup into this host's data directory and writes the host's files. Returns the
     /// new configuration and a report. Unless forced or rehearsing, fails if the old shop still
-    /// answers.
+    /// answers. Raises the feature level of a backup from below level 4.
     ///
     /// `lost` is the configuration of an earlier node on this host that has lost its data. Its
-    /// service is stopped, and its settings file is moved aside.
+    /// systemd service is stopped. Its settings file is moved aside, unless this run repeats the
+    /// same restore.
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
         let Self { paths, address, answers, request, ref master, ref source } = *self;
         paths.require_no_data()?;

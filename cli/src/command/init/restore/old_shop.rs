@@ -112,7 +112,7 @@ impl OldShop {
     }
 
     /// Returns the shop's URL: from `--url`, or else from the saved settings, the profile or the
-    /// certificate.
+    /// certificate. Fails unless that yields an HTTPS URL with a DNS name.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
         let certified = self.certificate().map(|it| it.name.as_str());
         // Unlike the certificate, the profile knows the port, but it may name another front end.
@@ -192,8 +192,9 @@ impl OldShop {
     }
 }
 
-/// Returns whether a rehearsal copy may keep this setting. It may not keep those that reach the
-/// real shop's relay, providers or backups.
+/// Returns whether a rehearsal copy may keep this setting. It may keep nothing under `mail`,
+/// `payments` or `backup`, which could reach the real shop's relay, providers or backups, except
+/// `mail.shop_name` and `payments.sandbox`.
 fn is_safe_for_a_copy(key: &str) -> bool {
     ["mail.shop_name", "payments.sandbox"].contains(&key)
         || !["mail.", "payments.", "backup."].iter().any(|section| key.starts_with(section))
