@@ -57,7 +57,8 @@ pub trait Host: Send + Sync {
     /// Estimates the seconds until a newly requested code is mailed. Returns `None` if the delay is
     /// short.
     fn code_wait_seconds(&self) -> Option<u32>;
-    /// Returns when the access token of a session expires.
+    /// Returns when the access token of a session expires, or `None` for an invalid token or one of
+    /// another kind.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
     /// Issues a short-lived access token for an order's customer. The caller must have proof of
     /// acting for them. Returns `None` if the customer has no open session.

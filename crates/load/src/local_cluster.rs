@@ -231,7 +231,7 @@ impl LocalCluster {
     }
 
     /// Prevents the deletion of the temporary directory, so that it stays as evidence. Returns its
-    /// path.
+    /// path, which is empty on a second call, or for a cluster from `start_in`.
     pub fn keep(&mut self) -> PathBuf {
         self.directory.take().map(tempfile::TempDir::keep).unwrap_or_default()
     }

@@ -96,7 +96,8 @@ impl Response {
 }
 
 impl Nodes {
-    /// A pool of at most `connections` in total, whose clients retry on their own node.
+    /// Creates a pool whose clients retry on their own node. Each node gets an equal share of
+    /// `connections`, rounded up.
     pub(crate) fn new(addresses: &[String], connections: usize) -> Self {
         let node = |address: &String| Node {
             address: address.clone(),

@@ -17,8 +17,8 @@ impl File {
         FILES
     }
 
-    /// Finds a file by its name (`sell/orders`), its URL or its path in the repository. Ignores case and
-    /// any `#fragment`.
+    /// Finds a file by its name (`sell/orders`), its URL or its path in the repository. Ignores the
+    /// case of the name, and any `#fragment`.
     pub fn find(reference: &str) -> Option<&'static Self> {
         let path = reference.split('#').next()?;
         let name = name_of(path.split_once("/manual").map_or(path, |(_, rest)| rest));

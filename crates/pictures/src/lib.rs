@@ -116,8 +116,9 @@ fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> R
     result.unwrap_or(Err(Error::Panicked))
 }
 
-/// Scales and encodes a picture to fit the target's dimensions and, if possible, its byte limit.
-/// Reduces quality before resolution, because that is less visible on a dense screen.
+/// Scales and encodes a picture to fit the target's dimensions and, if possible, its byte limit,
+/// which is doubled for a transparent picture. Reduces quality before resolution, because that is
+/// less visible on a dense screen.
 fn make(source: &Source, target: &Target) -> Result<ResizedFile, Error> {
     // No pure-Rust encoder of a lossy format with transparency is mature, so such files need more room.
     let bytes_max = if source.is_transparent() { 2 * target.bytes } else { target.bytes };

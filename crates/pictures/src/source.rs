@@ -32,8 +32,8 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Decodes a file, turns it upright and scales it down to fit `largest`. Fails for animated or
-    /// oversized pictures.
+    /// Decodes a file, turns it upright and scales it down to fit `largest`. Fails for damaged,
+    /// animated or oversized pictures, and for colours that cannot be converted to sRGB.
     pub(crate) fn decode(file: &[u8], largest: &Target) -> Result<Self, Error> {
         let format = image::guess_format(file).map_err(Error::library)?;
         let mut limits = Limits::default();

@@ -26,7 +26,7 @@ pub struct Shop;
 
 const TICK: Command = Command::by_node(Action::Tick(Tick));
 
-/// Returns whether the cluster has an admin who is not blocked.
+/// Returns whether the cluster has an admin who has an account, and is neither blocked nor erased.
 pub fn has_admin(rows: &ReadView) -> bool {
     !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
 }

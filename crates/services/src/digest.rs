@@ -25,7 +25,9 @@ const HOUR: i8 = 7;
 /// The most pages read of one list. Each page scans a bounded number of orders.
 const PAGES_MAX: usize = 20;
 
-/// Proposes the daily mail to admins each morning, while this node is the leader. Never returns.
+/// Proposes the daily mail to admins each morning, if it is enabled and work is waiting for staff.
+/// Acts only on the leader, with `Feature::DailyMail` and a mail transport, and not while the shop
+/// is on hold. Never returns.
 pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
     // The latest morning on which this node has counted, even if nothing was waiting.
     let mut counted = None;

@@ -41,7 +41,7 @@ pub enum Task {
 }
 
 impl ReminderList {
-    /// Returns the lists of all sales that still have reminders.
+    /// Returns the reminder lists that are not marked as finished yet.
     pub fn unfinished(view: &impl View) -> Vec<Self> {
         let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
         let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
@@ -145,13 +145,16 @@ fn extend_next_sessions<V: View>(
     }
 }
 
-/// Returns whether a reminder has yet to be mailed for its sale's current opening.
+/// Returns whether a reminder should still be mailed for its sale's current opening. It should not
+/// if it was canceled, booked too late, or mailed already or too often, or if its buyer has entered
+/// the sale's draw or cannot get mail.
 fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
     Booking::of(view, reminder, None).is_some_and(|it| it.status == MailStatus::Scheduled)
 }
 
 /// Queues the next batch of a sale's reminder mails, as far as the outbox and the daily limit
-/// `per_day` have room, and advances the cursor of `list`.
+/// `per_day` have room, and advances the cursor of `list`. A buyer who has reached their own daily
+/// mail limit is skipped.
 fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_day: Option<u32>) {
     let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
     for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {
@@ -178,7 +181,7 @@ fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_d
 }
 
 /// Deletes the next batch of a sale's reminders, and marks `list` as finished after the last batch.
-/// Adds those whose mail was due but never sent to `list.missed`.
+/// If the sale has opened, adds those that were still waiting for their mail to `list.missed`.
 fn delete<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList) {
     // Nobody is owed a mail about a sale that was closed or called off before it opened.
     let has_opened = draft.get::<Sale>(list.sale).is_some_and(|sale| sale.opened);

@@ -11,8 +11,8 @@ use crate::journal::row::Journal;
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::view::View;
 
-/// Returns the first restore after a revision: the revision at which the shop continued, and the
-/// log time that it went back to.
+/// Returns the first restore or recovery after a revision: the revision at which the shop
+/// continued, and the log time that it went back to.
 pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
     entry_after(view, revision).map(|entry| entry.stamp)
 }

@@ -16,8 +16,9 @@ pub struct Booking {
 }
 
 impl Booking {
-    /// Splits a transaction's amount and tax across the tax rates of its order. If `order` is
-    /// `None`, the booking has no breakdown by rate.
+    /// Splits a transaction's amount and tax across the tax rates of its order, if it is the
+    /// payment that paid the order or belongs to one of its refunds. For other transactions, or if
+    /// `order` is `None`, the booking has no breakdown by rate.
     pub fn of(transaction: Transaction, order: Option<&Order>) -> Self {
         let weights = order.map(|order| match transaction.refund {
             Some(refund) => order.refund_by_rate(refund),
@@ -95,7 +96,8 @@ impl Booking {
         all
     }
 
-    /// Adds amounts for goods and their tax to the booking, or subtracts them if `sign` is -1.
+    /// Adds amounts for goods and their tax to the booking's breakdown by rate, or subtracts them
+    /// if `sign` is -1. The transaction's tax changes accordingly, but its amount does not.
     fn add(&mut self, taxed: &Taxed, sign: i64) {
         for (rate, (gross, tax)) in taxed {
             let (gross, tax) = (gross.saturating_mul(sign), tax.saturating_mul(sign));

@@ -138,12 +138,13 @@ impl ShopNames {
     }
 
     /// Returns the domain name that browsers are redirected to: the first that has a certificate,
-    /// or else the first in the list.
+    /// even an expired one, or else the first in the list.
     pub fn address(&self) -> Option<&ListedName> {
         self.all.iter().find(|it| it.certificate.is_some()).or_else(|| self.all.first())
     }
 
-    /// Checks whether the IP `address` has ever answered a probe from `node`.
+    /// Checks whether the IP `address` is recorded as having answered a probe from `node`. Only the
+    /// newest records are kept, and a restore clears them.
     pub fn was_reached(&self, node: u64, address: &str) -> bool {
         self.reached.iter().any(|it| it.node == node && it.address == address)
     }

@@ -176,7 +176,8 @@ fn no_such_name() -> Refusal {
     field::invalid("/name", "not_found")
 }
 
-/// Refuses a name with characters that a host name cannot have, because names go into URLs and headers.
+/// Refuses a name that is empty, too long, or has characters other than `a-z`, digits and `-._`,
+/// because names go into URLs and headers.
 fn require_name(name: &str) -> Result<(), Refusal> {
     let is_plain =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-._".contains(&byte);

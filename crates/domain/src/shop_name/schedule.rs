@@ -22,7 +22,8 @@ const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
 /// The most characters of the URL of a directory.
 const URL_CHARS_MAX: usize = 500;
 
-/// Records a step of a certificate order, and schedules the next attempt.
+/// Records a step of a certificate order. Every step except `Waiting` also schedules the next
+/// attempt.
 pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> Result<(), Refusal> {
     match step {
         OrderStep::Waiting(problem) => {

@@ -20,7 +20,7 @@ pub fn by_email(view: &impl View, email: EmailIndex) -> Option<UserId> {
 /// More than one match is practically impossible; the scan still needs a bound.
 const SAME_HEAD_MAX: usize = 8;
 
-/// Returns the ids of up to 100 admins who are not blocked.
+/// Returns the ids of up to 100 admins who have an account, and are neither blocked nor erased.
 pub fn active_admins(rows: &impl View) -> Vec<UserId> {
     rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 100)
 }

@@ -63,8 +63,9 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// Checks whether any product that `is_concerned` selects has a waitlist, and would get a shipping
-/// fee in another currency under `rules`. Its entries could then not become orders.
+/// Checks whether any product that `is_concerned` selects has waitlist entries, and would get a
+/// shipping fee in another currency under `rules`. Its entries could then not become orders. Always
+/// returns `false` below the level of `Feature::Acts`.
 pub(crate) fn would_be_stranded<V: View>(
     draft: &Draft<'_, V>,
     rules: &[ShippingRule],

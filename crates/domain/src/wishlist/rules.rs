@@ -115,8 +115,8 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     }
 }
 
-/// Places one order for the whole wishlist, with the checks of any order. What was bought is taken
-/// off the list.
+/// Places one order for the whole wishlist except draft products, with the checks of any order.
+/// What was bought is taken off the list.
 pub(crate) fn order<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

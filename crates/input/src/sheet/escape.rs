@@ -37,8 +37,8 @@ impl Writer {
         Ok(self.0.write_record(cells.into_iter().map(|cell| harmless(&cell)))?)
     }
 
-    /// Writes a CSV line with formulas escaped, but leaves signed numbers such as `-12.50` or
-    /// `+4930123` as they are.
+    /// Writes a CSV line with formulas escaped, but leaves negative numbers such as `-12.50` and
+    /// phone numbers such as `+4930123` as they are.
     pub fn line_with_numbers<'a>(
         &mut self,
         cells: impl IntoIterator<Item = Cow<'a, str>>,

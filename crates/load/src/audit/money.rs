@@ -18,8 +18,10 @@ pub(crate) enum Mismatch {
     ChargedButUnpaid,
 }
 
-/// Checks that a paid order was charged its total exactly once, and any other order nothing.
-/// `charges` has the amount of each charge less its refunds, in minor units.
+/// Checks that a paid order was charged its total exactly once, and that any other order has at
+/// most one charge, which was fully refunded. Unless an unpaid order was charged, its captures must
+/// also match the charges. Returns the mismatch, if any. `charges` has the amount of each charge
+/// less its refunds, in minor units.
 pub(crate) fn mismatch(order: &Order, charges: &[i64]) -> Option<Mismatch> {
     match (order.is_paid(), charges) {
         // A second charge is wrong even if it was refunded.

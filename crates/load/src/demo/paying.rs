@@ -44,7 +44,8 @@ async fn pay(user: User<'_>, order: &OrderBody, deadline: Instant) -> Result<(),
     Ok(())
 }
 
-/// Tries a card that the sandbox declines, until the order fails and releases its units.
+/// Tries a card that the sandbox declines, until the order fails and releases its units. Fails on
+/// an unexpected response, or if the order survives `ATTEMPTS` declines.
 async fn be_declined(user: User<'_>, order: &OrderBody, deadline: Instant) -> Result<(), String> {
     let choice = purchase::choose_provider(&order.id, "sandbox", Some("declined"));
     require_status(&send(user, &choice, deadline).await?, 201)?;

@@ -55,7 +55,7 @@ pub(super) async fn judge(
     Ok(compare(plan, sale, outage, lasted, nodes, hashes, &orders))
 }
 
-/// Waits until all nodes have applied the same revision.
+/// Waits until all nodes have applied the same revision. Fails after `CATCH_UP_LIMIT`.
 async fn wait_for_same_revision(clients: &[Client]) -> anyhow::Result<()> {
     let deadline = Instant::now() + CATCH_UP_LIMIT;
     loop {

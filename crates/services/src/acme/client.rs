@@ -142,8 +142,9 @@ impl Client {
         Account::builder_with_http(Box::new(self.clone()))
     }
 
-    /// Sends a request, and retries a 429 or 5xx response whose `Retry-After` is short. If the
-    /// authority then rejects the old nonce, `instant-acme` repeats the request with a new one.
+    /// Sends a request, and retries a few times after a 429 or 5xx response whose `Retry-After` is
+    /// short. Any other 429 or 5xx becomes an error. If the authority rejects a retry's old nonce,
+    /// `instant-acme` repeats the request with a new one.
     async fn call(
         self,
         request: Request<BodyWrapper<Bytes>>,

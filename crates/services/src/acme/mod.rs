@@ -41,8 +41,8 @@ pub fn status(rows: &ReadView, entry: &ListedName, now: Millis) -> AcmeBody {
     }
 }
 
-/// Returns the alarm's text, if a certificate's renewal has failed for long enough that an operator
-/// must know.
+/// Returns an alarm text for the first name whose certificate needs an operator: its orders are
+/// failing, or its renewal is due while ordering is paused.
 pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let row = rows.get::<Acme>(()).unwrap_or_default();
     let Some(names) = rows.get::<ShopNames>(()) else {
@@ -56,8 +56,9 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
 }
 
 /// Returns an alarm text if a name's certificate orders have failed repeatedly. One failure is
-/// enough if the certificate is missing or about to expire. While ordering `is_paused`, as in a
-/// restored copy, the text says instead that a due renewal will not happen.
+/// enough if the certificate is missing or about to expire. The alarm ends once the next attempt is
+/// an hour overdue, as when ACME was switched off. While ordering `is_paused`, as in a restored
+/// copy, there is a text only if the certificate is due for renewal and has not expired.
 fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(

@@ -45,7 +45,9 @@ pub(super) struct Orders<'a> {
 }
 
 impl Orders<'_> {
-    /// Orders each certificate when it is due, while this node is the leader. Never returns.
+    /// Orders each certificate when it is due, while this node is the leader. Orders none below the
+    /// level of `Feature::Acme`, and only the first name's below that of `Feature::Names`. Never
+    /// returns.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
         // When the order of each name began to wait for its addresses.
@@ -94,8 +96,9 @@ impl Orders<'_> {
         entry.next_at <= self.node.log_time() || (is_of_other_authority && is_untried)
     }
 
-    /// Returns the name's entry if its certificate order is due, or only waits for its addresses to
-    /// answer. Returns `None` on a follower, and while ordering is paused.
+    /// Returns the name's entry if its certificate order is due, or if it has no valid certificate
+    /// and only waits for its addresses to answer. Returns `None` on a follower, and while ordering
+    /// is paused.
     fn pending(&self, name: &str) -> Option<ListedName> {
         let entry = self
             .names()

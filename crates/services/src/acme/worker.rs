@@ -20,7 +20,8 @@ use crate::names::Site;
 
 const PERIOD: Duration = Duration::from_millis(100);
 
-/// Keeps a node's certificates for browsers up to date, and orders them while it leads. Never returns.
+/// Loads the stored DNS names into `site` at once. Returns a future that never completes, which
+/// keeps the node's certificates for browsers up to date, and orders them while it leads.
 pub(crate) fn keep_certificates(
     node: Node,
     keys: &Keys,
@@ -64,7 +65,7 @@ fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
 }
 
 /// Decrypts the stored certificates, and installs them for new browser connections. Unusable
-/// certificates are logged and skipped.
+/// certificates are logged and skipped. If none is usable, the current ones stay in use.
 fn serve(stored: &[AcmeCertificate], keys: &Keys, certificates: &Certificates) {
     let log = |why: &String| tracing::error!("a stored certificate cannot be used: {why}");
     let open = |it: &AcmeCertificate| {

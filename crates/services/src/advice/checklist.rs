@@ -88,7 +88,8 @@ fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<C
     (is_due && rows.level().has(Feature::Withdrawals)).then_some(("withdrawal", missing))
 }
 
-/// Returns a finding if the shop offers bank transfers, but gives buyers under a day to pay.
+/// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
+/// closed give buyers under a day to pay.
 fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
     let (first, last) =
         ((false, REVISIONS.0, SaleId::new(0)), (false, REVISIONS.1, SaleId::new(u128::MAX)));
@@ -174,7 +175,8 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     sender.into_iter().chain(held).chain(cap).collect()
 }
 
-/// Returns a finding if no backups are scheduled, or if they never leave the hosts.
+/// Returns a finding if no member reports a backup schedule, or if this node's backups go only to
+/// its local disk, as `init` and `join` configure them.
 fn backups(cluster: &ClusterStatus, own: &Backups) -> Vec<ChecklistFinding> {
     let mut reports = cluster.members.iter().filter_map(|member| member.report.as_ref());
     if !reports.any(|report| report.notes.backup_stale_at.is_some()) {

@@ -44,7 +44,8 @@ pub(super) fn link_mtu(cluster: &ClusterStatus, member: &Member) -> Option<Strin
     Some(format!("small packets from {from} reach it, but large packets do not"))
 }
 
-/// Returns an alarm text if the member lags behind the leader's log.
+/// Returns an alarm text if the member lags far behind the leader's log, or is not ready while
+/// another member is.
 pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let leader = cluster.members.iter().find(|it| Some(it.id) == cluster.leader_id);
     let committed = leader.and_then(|it| it.vitals.as_ref()).map_or(0, |it| it.committed);
@@ -56,7 +57,8 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     member.is_behind().then(|| format!("{lag} entries behind"))
 }
 
-/// Returns an alarm text if there were too many elections in the last 10 minutes.
+/// Returns an alarm text if there were too many elections in the last 10 minutes. Leadership
+/// transfers do not count.
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
     let elections = recent.filter(|it| !it.is_transfer).count();
@@ -71,8 +73,8 @@ fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&
     failing.map(|(from, to, _)| (from, to))
 }
 
-/// Returns the names of the members whose links to `member` are in this state; `None` if there are
-/// none.
+/// Returns the names of the members whose links to `member` are in this state, joined with "and".
+/// Returns `None` if there are none, or if no member hears from `member`.
 fn callers(cluster: &ClusterStatus, member: &Member, state: LinkState) -> Option<String> {
     let to_member = failing(cluster, state).filter(|(_, to)| to.id == member.id);
     let names: Vec<&str> = to_member.map(|(from, _)| &*from.name).collect();

@@ -35,7 +35,8 @@ struct History {
 }
 
 /// Polls the members while this node is the leader, and proposes the alarm and all-clear mails that
-/// are due. Never returns.
+/// are due. Idles without `Feature::AlarmMail`, a mail transport or an active admin, and in a
+/// restored copy that is on hold. Never returns.
 pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
     let mut history = History::default();
     loop {
@@ -67,8 +68,9 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
 
 impl History {
     /// Updates the history with the alarms that are `raised` now, and returns the mails that are
-    /// due: a warning for each alarm that has lasted long enough, and an all-clear for each that
-    /// has been gone long enough. `mailed` holds the alarms that were already mailed.
+    /// due: a warning, at most daily, for each alarm that has lasted long enough, and an all-clear
+    /// for each alarm in `mailed` that has been gone long enough. The alarms of an unreachable
+    /// member do not count as gone.
     fn due(
         &mut self,
         raised: &[Raised],

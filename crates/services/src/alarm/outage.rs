@@ -45,7 +45,7 @@ impl OutageMail {
     }
 
     /// Watches for an outage that stops the outbox, and then mails the admins directly, at most
-    /// once a day. Never returns.
+    /// once a day. A restored copy that is on hold sends nothing. Never returns.
     pub(crate) async fn run(self) {
         let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
         let mut mailed_at = stored.trim().parse().ok().map(Millis::new);

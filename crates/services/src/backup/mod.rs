@@ -158,7 +158,8 @@ impl Backups {
         self.bucket().map(|(store, _)| store.to_string())
     }
 
-    /// Returns the error of this node's latest backup to its bucket, if that backup failed.
+    /// Returns the error of this node's latest backup to its bucket, if that backup failed or is
+    /// taking too long.
     pub(crate) fn bucket_failure(&self) -> Option<String> {
         let (_, slot) = self.bucket()?;
         self.progress.lock()[slot].as_ref()?.failure.clone()

@@ -42,8 +42,9 @@ pub(super) struct Schedule<'a> {
 }
 
 impl Schedule<'_> {
-    /// Makes each backup when it is due, and deletes old backups as the retention settings and the
-    /// free disk space require. Passes the current progress to `report` regularly. Never returns.
+    /// Makes each backup when it is due and `may_back_up` allows it, and deletes old backups as the
+    /// retention settings and the free disk space require. A node that cannot sell does not save
+    /// the same state twice. Passes the current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
         let Self { node, store, options } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
@@ -134,8 +135,8 @@ impl Schedule<'_> {
     }
 
     /// Returns whether this node may make a backup now. A leader with followers may not. Nor may a
-    /// clone, or a member that has not caught up, because its backup would count as fresh and
-    /// displace a good one. Without a leader, catching up is not required.
+    /// suspected clone, or a member that has no data or has not caught up, because its backup would
+    /// count as fresh and displace a good one. Without a leader, catching up is not required.
     async fn may_back_up(&self) -> bool {
         let node = self.node;
         let leads_others =

@@ -138,7 +138,8 @@ pub(super) fn server_config(
     Ok(Arc::new(config))
 }
 
-/// Returns whether a client that asks for this name or IP address accepts the certificate.
+/// Returns whether the certificate's names cover this DNS name or IP address. Its issuer and
+/// validity period are not checked.
 fn covers(der: &CertificateDer<'_>, host: &str) -> bool {
     let (parsed, name) = (ParsedCertificate::try_from(der), ServerName::try_from(host));
     parsed

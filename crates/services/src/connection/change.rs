@@ -54,8 +54,9 @@ impl From<Failure> for ChangeError {
 
 impl Connections {
     /// Merges a change into a service's stored settings, tests the result, and returns the command
-    /// that stores it. If the provider account changes, also returns the number of refundable
-    /// payments in the old account. For SMTP, notifies the admins through the old relay.
+    /// that stores it. If the change sets `new_account`, also returns the number of refundable
+    /// payments that the new keys cannot reach. For SMTP, notifies the admins through the old
+    /// relay.
     pub async fn prepare(
         &self,
         service: Service,
@@ -103,10 +104,10 @@ impl Connections {
         Ok(ConnectionRemove { service, told: self.notify_through_old_relay(service).await })
     }
 
-    /// Tests new provider keys by looking up the newest payment made after `since`. Without
-    /// `may_differ`, fails if they cannot find it, and otherwise returns `None`. With `may_differ`,
-    /// the keys may belong to another account, and the result is the number of refundable payments
-    /// that they cannot reach.
+    /// Tests new provider keys, and looks up the newest payment made after `since`, if there is
+    /// one. Without `may_differ`, fails if they cannot find that payment, and otherwise returns
+    /// `None`. With `may_differ`, the keys may belong to another account, and the result is the
+    /// number of refundable payments that they cannot reach.
     async fn test_keys(
         &self,
         provider: Provider,
@@ -143,7 +144,8 @@ impl Connections {
     }
 }
 
-/// Refuses fields of another service, and those that are too long or have several lines.
+/// Refuses fields of another service, and text that is too long or has control characters such as
+/// line breaks. `ca` may have several lines, and the content of `bulk_headers` is not checked here.
 fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Invalid> {
     let (is_smtp, is_stripe) = (service == Service::Smtp, service == Service::Stripe);
     let (is_provider, is_bucket) = (service.provider().is_some(), service == Service::Backup);
@@ -185,8 +187,9 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
     if fits { Ok(()) } else { Err(Invalid::new("/ca", &"must be at most 32 KiB")) }
 }
 
-/// Returns `keys` with the fields of `change` validated and applied. A new URL for an external shop
-/// discards the old shop's secret. A replaced webhook secret stays valid for three days from `now`.
+/// Returns `keys` with the fields of `change` applied, or fails for a malformed key. A new URL for
+/// an external shop discards the old shop's secret. A replaced webhook secret stays valid for three
+/// days from `now`.
 fn changed_keys(
     provider: Provider,
     mut keys: ProviderKeys,
@@ -228,7 +231,7 @@ fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange) -> BucketLo
 }
 
 /// Returns the relay's settings with the fields of `change` applied. A new host first resets
-/// everything except the sender.
+/// everything except the sender. An empty user name clears the old password.
 fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {
     // Another relay must not get the password of the old one.
     if change.host.as_ref().is_some_and(|host| host.trim() != login.host) {

@@ -76,7 +76,8 @@ impl Connections {
     }
 
     /// Reconfigures each service whose stored connection has changed. In-flight calls finish with
-    /// the old settings.
+    /// the old settings. If the new settings are invalid, logs an error and keeps the old ones.
+    /// Does nothing until the keyring is loaded.
     pub fn follow(&self) {
         if !matches!(self.keyring.follow(), Ok(true)) {
             return;
@@ -97,7 +98,8 @@ impl Connections {
         }
     }
 
-    /// Reconfigures a service with the settings in `row`, or disconnects it if `row` is `None`.
+    /// Passes the stored connection `row` to its service, or clears it if `row` is `None`. Settings
+    /// in `cluster.toml` still take precedence. Fails without a change if `row` is invalid.
     fn switch(&self, service: Service, row: Option<&Connection>) -> Result<(), Invalid> {
         if let Some(provider) = service.provider() {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));

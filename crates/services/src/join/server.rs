@@ -135,7 +135,7 @@ async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
 }
 
 /// Returns the host that has redeemed the invitation `key`, or `None` if it is unused. Fails if the
-/// invitation has expired, or was redeemed by a host other than `id`.
+/// invitation is unknown, revoked or expired, or was redeemed by a host other than `id`.
 fn invited_host(
     node: &Node,
     key: &[u8; 32],

@@ -129,6 +129,7 @@ impl Route {
     }
 
     /// Tests that the relay accepts a connection, the login and each sender. No mail is sent.
+    /// Always succeeds for a route without an SMTP relay.
     pub(crate) async fn test(&self) -> Result<(), TestFailure> {
         let Transport::Smtp(server) = &self.transport else { return Ok(()) };
         let senders = [&self.options.from].into_iter().chain(&self.options.bulk_from.0);
@@ -152,8 +153,8 @@ impl Route {
         })
     }
 
-    /// Mails a notice to all admins through this relay, bypassing the outbox. Returns the admins
-    /// whose mail was accepted.
+    /// Mails a notice to the active admins through this relay, bypassing the outbox. Returns the
+    /// admins whose mail was accepted. Sends nothing unless the route uses SMTP.
     pub(crate) async fn tell_admins(
         &self,
         node: &Node,
@@ -169,8 +170,8 @@ impl Route {
         self.mail_admins(node, keys, write).await
     }
 
-    /// Sends each admin the mail that `write` makes for their address and language, without the outbox.
-    /// Returns the admins whose mail was accepted.
+    /// Sends each active admin the mail that `write` makes for their address and language, without
+    /// the outbox. Returns the admins whose mail was accepted in time.
     pub(crate) async fn mail_admins(
         &self,
         node: &Node,

@@ -248,7 +248,8 @@ fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Opt
 
 /// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message
 /// id for the link that ends the mail, or `None` if the order no longer waits for payment.
-/// `deadline` is the message id of the sentence with the payment deadline.
+/// `deadline` is the message id of the sentence with the payment deadline, which is used only if
+/// the buyer has committed and still owes money.
 fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'static str> {
     let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
     w.prices();

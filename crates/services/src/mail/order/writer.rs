@@ -93,7 +93,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Returns whether the buyer was asked for a bank transfer, and so may have sent one.
+    /// Returns whether the buyer was shown how to pay by bank transfer, or may have been, and so
+    /// may have sent one.
     pub(super) fn may_have_transferred(&self) -> bool {
         self.shop.has_asked_for_transfer(self.order)
     }
