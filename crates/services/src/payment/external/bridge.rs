@@ -53,8 +53,9 @@ impl Bridge {
     }
 
     /// Asks the bridge to open, close, flag or read the external order of a payment link, as
-    /// `request.call` says, and returns that order's state. `Release` only reads the order. With
-    /// `stays_open_for_transfer`, an order that awaits a bank transfer is not closed.
+    /// `request.call` says, and returns that order's state. `Release` is sent as a read with
+    /// `release: true`. With `stays_open_for_transfer`, an order that awaits a bank transfer is not
+    /// closed.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
         // is read first, and closed only if it is plainly open.
