@@ -119,9 +119,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns the existing data, backup and key paths, which are kept unless `--purge` is given.
-/// Backups on another disk or in another directory are not included, because they may belong to
-/// other hosts too.
+/// Returns the existing paths that only `--purge` deletes: data directories, backups, current and
+/// earlier keys, and earlier settings. Backups on another disk or in another directory are left
+/// out, because they may belong to other hosts too.
 fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let data = PathBuf::from(&paths.data);
     let own_data =

@@ -219,7 +219,7 @@ impl LocalCluster {
         self.nodes.iter().map(|node| node.api.clone()).collect()
     }
 
-    /// The names of all nodes, in the same order.
+    /// Returns the names of all nodes, in the order of their indexes.
     pub fn names(&self) -> Vec<String> {
         self.nodes.iter().map(|node| node.name.clone()).collect()
     }

@@ -46,8 +46,9 @@ pub(crate) fn admit<V: View>(draft: &mut Draft<'_, V>, user: UserId, cap: Cap) -
     has_room
 }
 
-/// Returns how the buyer's daily mail limit applies to a notice about an order. A notice counts if
-/// the buyer can trigger it repeatedly without paying anything.
+/// Returns how the buyer's daily mail limit applies to a notice about an order: `Lenient` for the
+/// first withdrawal from an unpaid or free order, `Counted` if the buyer can trigger the notice
+/// repeatedly without paying, and otherwise `Exempt`.
 pub(super) fn of(order: &Order, notice: Notice) -> Cap {
     let is_unpaid = order.total == 0 || order.paid_at().is_none();
     let is_counted = if let Notice::OrderChanged { change, .. } = notice {

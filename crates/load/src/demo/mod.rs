@@ -36,7 +36,8 @@ use crate::requests;
 /// A killed leader is restarted after the first purchase without it, or after this time.
 const RESTART_AFTER: Duration = Duration::from_secs(4);
 
-/// Runs the demo; an interrupt stops the nodes as well.
+/// Runs the demo. If it succeeds and `plan.keep_running` is set, the nodes stay up until Ctrl-C or
+/// SIGTERM. During the demo, either signal stops the nodes and returns an error.
 pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
     let mut terminate = signal(SignalKind::terminate())?;
     let local = LocalSet::new();

@@ -49,10 +49,10 @@ pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
         && is_valid(v, order, v.form_value("key"))
 }
 
-/// Tries to confirm the payment of order `id` on behalf of its buyer, who is not logged in here.
-/// Shows whether the order is paid, even after a refusal, with a login form that leads to `next`.
-/// If no token can be issued for the buyer, only redirects to the login. The caller must have
-/// verified the payment pass.
+/// Tries to confirm the payment of order `id` for its buyer, who is not logged in here. The page
+/// says whether it is paid, unpaid or still being checked, and has a login form that leads to
+/// `next`. An error that a retry may cure is returned instead, so that the form is sent again. The
+/// caller must have verified the payment pass.
 pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
     let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
         return Ok(Page::Redirect(url::login(next)));
