@@ -5,7 +5,7 @@
 //   draw SCREENSHOTS
 
 const assert = require("node:assert/strict");
-const { Cluster, customers, run } = require("./cluster");
+const { Cluster, customers, run, until } = require("./cluster");
 const { record } = require("./tour");
 const { complaints, pathOf, visitor } = require("./visitor");
 
@@ -126,7 +126,14 @@ run(async () => {
     await enter(world, buyers.at(-1));
   }
 
+  // The new time makes the waiting room read its page again. That must happen before the reads are counted.
+  const offerVersion = () => buyers[0].page.getAttribute("#room [data-follow]", "data-version");
+  const firstVersion = await offerVersion();
   await putOff(world);
+  await until("the waiting room shows the new time", async () => {
+    await buyers[0].page.evaluate(() => dispatchEvent(new Event("visibilitychange")));
+    return (await offerVersion()) !== firstVersion;
+  });
 
   // While the sale is paused nobody is served, so even the first in line sees a place.
   await cluster.api(`POST admin/sales/${world.sale.id}/pauses`, {});
