@@ -29,6 +29,8 @@ async function take(page, name, ...selectors) {
   const y = Math.min(...boxes.map((box) => box.y)) - MARGIN;
   const width = Math.max(...boxes.map((box) => box.x + box.width)) + MARGIN - x;
   const height = Math.max(...boxes.map((box) => box.y + box.height)) + MARGIN - y;
+  // The link to the manual would reach into the corner of the picture.
+  await page.evaluate(() => document.querySelector(".help")?.remove());
   await page.screenshot({ path: `${process.argv[2]}/${name}.png`, fullPage: true, clip: { x, y, width, height }, caret: "initial" });
 }
 
