@@ -84,7 +84,8 @@ pub(crate) async fn local_index(core: &Core) -> Result<u64, PeerError> {
     }
 }
 
-/// Gets a read index from the leader, which may be this node.
+/// Gets a read index from the leader, which may be this node. Fails with `NotLeader` also if the
+/// leader cannot be reached, and does not retry.
 async fn ask(core: &Core, leader: u64) -> Result<u64, PeerError> {
     if leader == core.id() {
         return local_index(core).await;

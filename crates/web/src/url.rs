@@ -28,7 +28,8 @@ pub(super) fn with(page: &str, name: &str, value: &str) -> String {
     format!("{page}{}{name}={}", if page.contains('?') { '&' } else { '?' }, encode(value))
 }
 
-/// Returns whether other sites may show the page at this path in a frame.
+/// Returns whether this is the path of a sale's or product's `embed` page, which other sites may
+/// show in a frame.
 pub(super) fn is_embedded(path: &str) -> bool {
     let rest = path.strip_prefix("/sales/").or_else(|| path.strip_prefix("/products/"));
     rest.and_then(|it| it.split_once('/')).is_some_and(|it| it.1 == "embed")
@@ -81,7 +82,8 @@ pub(super) fn crawler_media(path: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns whether the cached page at this path does not depend on the query string.
+/// Returns whether the cached page at this path does not depend on the query string. This is true
+/// for legal pages, `robots.txt` and `sitemap.xml`.
 pub(super) fn ignores_query(path: &str) -> bool {
     path.starts_with("/legal/") || crawler_media(path).is_some()
 }

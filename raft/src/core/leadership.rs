@@ -129,7 +129,8 @@ impl Leadership {
         self.history.lock().iter().cloned().collect()
     }
 
-    /// Resolves once a node other than `leader` leads.
+    /// Waits, without a timeout, until a node other than `leader` is known to lead. A time without
+    /// a leader does not end the wait.
     pub(crate) async fn replaced(&self, leader: u64) {
         let mut latest = self.latest.subscribe();
         // `latest` may not show `leader` yet, so openraft's metrics decide.

@@ -58,7 +58,7 @@ impl Links {
     }
 
     /// Records that a member was just heard from, and stores the health report (`vitals`) that it
-    /// sent.
+    /// sent. `None` clears its previous report.
     pub(crate) fn record_contact(&self, id: u64, vitals: Option<Vitals>) {
         let (now, mut peers) = (Instant::now(), self.peers.lock());
         let peer = peers.entry(id).or_default();
@@ -110,7 +110,9 @@ impl Links {
         Some(peer.state()).filter(|after| *after != before)
     }
 
-    /// Returns the measured links from this node to the other members, by member id.
+    /// Returns the measured links from this node to the other members, by member id. Each has its
+    /// state and its shortest recent round trip. Omits members for which neither an answered ping
+    /// nor a fault has been recorded.
     pub(crate) fn own(&self) -> BTreeMap<u64, Link> {
         let link = |peer: &Peer| Link {
             state: peer.state(),
@@ -147,14 +149,15 @@ impl Links {
         peer.heard.is_some_and(|(_, last)| last.elapsed() < self.silence_max).then(|| read(peer))
     }
 
-    /// Returns the round trip to the most distant member that answers.
+    /// Returns the round trip to the most distant member whose link is not blocked, or zero if none
+    /// has been measured.
     pub(crate) fn longest_round_trip(&self) -> Duration {
         let links = self.own().into_values().filter(|link| link.state != LinkState::Blocked);
         links.filter_map(|link| link.round_trip).max().unwrap_or_default()
     }
 
     /// Returns the state of all known links between members, from the measurements of this node
-    /// (`own`) and the reports of its peers.
+    /// (`own`) and the reports of its peers. Ignores the reports of peers that have fallen silent.
     pub(crate) fn topology(&self, own: u64) -> Topology {
         let mut views = vec![(own, self.own())];
         let ids: Vec<u64> = self.peers.lock().keys().copied().collect();

@@ -112,7 +112,8 @@ pub(crate) async fn run(core: Arc<Core>) {
 }
 
 /// Gathers the voters' health reports, and returns the fault and the successor's id if this leader
-/// should step down.
+/// should step down. Returns `None` if there is no fault that another leader would cure, or no
+/// eligible successor. It uses the stored reports, and sends nothing.
 fn check_leader(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     let (seen, patience) = (core.membership(), core.options.patience());
     let distance = core.links.longest_round_trip() * FIRST_COMMIT_ROUND_TRIPS;
@@ -141,7 +142,8 @@ fn check_leader(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
 }
 
 /// Starts a leadership transfer to `successor`, and then asks it to take over even if it lacks
-/// uncommitted entries. Does not check that it has taken over.
+/// uncommitted entries. In between, waits `election_min` for it to catch up, unless the fault is
+/// `NotReplicating`. Does not check that it has taken over.
 async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     let vote = core.leadership.metrics().borrow_watched().vote;
     // This stops writes and heartbeats. The successor takes over once it has the whole log.

@@ -375,7 +375,8 @@ async fn try_each_member(
     Err(PeerError::NotLeader)
 }
 
-/// Returns the last index that a member has acknowledged to this leader.
+/// Returns the last log index that a member has acknowledged to this leader, or `None` if it has
+/// acknowledged none or this node does not lead.
 pub(crate) fn matched(core: &Core, id: u64) -> Option<u64> {
     let metrics = core.leadership.metrics().borrow_watched();
     let replication = metrics.replication.as_ref()?;
@@ -511,7 +512,9 @@ pub(crate) async fn transfer_leadership(
     }
 }
 
-/// Asks `target` to take over. If it does not within an election timeout, there is an election.
+/// Asks `target` to take over as leader, without waiting for it, and records the transfer for the
+/// history of leader changes. If it does not take over within an election timeout, there is an
+/// election.
 pub(crate) async fn begin_transfer(core: &Core, target: u64) -> Result<(), PeerError> {
     let term = core.leadership.metrics().borrow_watched().current_term;
     core.leadership.record_transfer(term);

@@ -238,7 +238,8 @@ pub(crate) async fn contact_certified(
 
 /// Sends one bootstrap request to `address`, and returns the reply and the node id in the peer's
 /// certificate, if any. The handshake carries `nonce` in place of a member id, so that a node can
-/// recognize its own probe: see [`super::clone_check`].
+/// recognize its own probe: see [`super::clone_check`]. Fails with `ConnectionRefused` if the peer
+/// declines the handshake.
 pub(super) async fn call(
     address: &str,
     (keys, nonce): (&PeerKeys, u64),

@@ -67,8 +67,8 @@ async fn original(core: &Core) -> Option<String> {
     (cluster_uuid == core.identity.cluster_uuid && node_id == core.id()).then(|| address.clone())
 }
 
-/// Returns the UUID of the cluster whose node answers at a peer address, if that node has one of
-/// these keys.
+/// Asks the node at a peer address for its cluster's UUID. Returns `None` if nothing answers in
+/// time, or the node has none of these keys or belongs to no cluster yet.
 pub async fn cluster_at(address: &str, keys: &PeerKeys) -> Option<String> {
     match bootstrap::call(address, (keys, 0), CALL_TIME, &BootstrapRequest::Probe).await {
         Ok((BootstrapReply::Taken { cluster_uuid, .. }, _)) => Some(cluster_uuid),

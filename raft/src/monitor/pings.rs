@@ -108,7 +108,8 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
 }
 
 /// Pings a member to exchange health reports, and returns whether it responded within `limit`.
-/// `padding` enlarges the request.
+/// `padding` enlarges the request. A response is recorded in `core.links`, as a contact with the
+/// member's report. A release without pings is asked for its clock instead.
 pub(crate) async fn ping(
     core: &Core,
     id: u64,

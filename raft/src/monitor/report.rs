@@ -161,8 +161,8 @@ pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus,
     Ok(poll_members(core, is_local).await)
 }
 
-/// Returns the cluster status for planning a membership change, after waiting briefly for unready
-/// members to catch up.
+/// Returns the cluster status for planning a membership change. Polls for up to `SETTLE_MAX` while
+/// a member is unready, and then returns the status even if it still is.
 pub(crate) async fn settled(core: &Core) -> Result<ClusterStatus, Failure> {
     let end = tokio::time::Instant::now() + SETTLE_MAX;
     loop {

@@ -55,7 +55,8 @@ pub(super) async fn serve(
     timeout(REPLY_TIME, exchange).await?
 }
 
-/// Sends a line, and reads the reply.
+/// Sends a line, and reads the reply until the peer closes the stream, up to `REPLY_BYTES_MAX`.
+/// Fails with `TimedOut` if the exchange takes too long.
 pub(super) async fn ask(mut stream: TlsStream<TcpStream>, line: &str) -> io::Result<String> {
     let exchange = async {
         stream.write_all(format!("{line}\n").as_bytes()).await?;

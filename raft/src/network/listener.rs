@@ -38,7 +38,8 @@ fn network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Binds a port. `[::]` takes IPv4 as well, whatever `net.ipv6.bindv6only` says.
+/// Binds a TCP port with `SO_REUSEADDR`, and listens on it. `[::]` takes IPv4 as well, whatever
+/// `net.ipv6.bindv6only` says.
 pub fn bind(address: SocketAddr, backlog: u32) -> io::Result<SystemListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     if address.is_ipv6() {

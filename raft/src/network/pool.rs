@@ -40,8 +40,8 @@ impl ConnectionPool {
         connections.entry(id).or_insert_with(|| self.open(id, address)).control.clone()
     }
 
-    /// Returns the connection to a member for files of the order archive. It is separate because
-    /// those files would hold up heartbeats.
+    /// Returns the pooled connection to a member for files of the order archive, creating it on
+    /// first use. It is separate because those files would hold up heartbeats.
     pub(crate) fn files(&self, id: u64, address: &Address) -> RpcClient {
         let mut connections = self.connections.lock();
         connections.entry(id).or_insert_with(|| self.open(id, address)).files.clone()

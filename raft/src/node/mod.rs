@@ -107,7 +107,9 @@ impl Node {
         Box::pin(Self::open(options, application))
     }
 
-    /// Opens or bootstraps the data directory, and starts Raft and the node's background tasks.
+    /// Opens or bootstraps the data directory, and starts Raft, the peer listener if any, and the
+    /// node's background tasks. Refuses to start if the node was removed, has diverged or has
+    /// formed a second cluster by mistake, or if a restore or recovery was interrupted.
     async fn open(options: Options, application: Arc<dyn Application>) -> Result<Self, StartError> {
         let config = raft_config(&options)?;
         bootstrap::refuse_if_formed_twice(&options)?;
@@ -278,8 +280,10 @@ impl Node {
         self.propose_boxed(command.borrow()).await
     }
 
-    /// Proposes a command through the leader. The future is boxed so that it is compiled only in
-    /// this crate, as in [`Self::start_boxed`].
+    /// Proposes a command through the leader and waits for its outcome, or answers from local state
+    /// where no log entry is needed. Refuses while the node is stopping or overloaded, or if the
+    /// command adds rows while most disks are almost full. The future is boxed so that it is
+    /// compiled only in this crate, as in [`Self::start_boxed`].
     fn propose_boxed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Reply, Failure>> {
         Box::pin(propose::propose(&self.core, command))
     }
@@ -294,8 +298,9 @@ impl Node {
         propose::only_early(&self.core, command, is_wanted).await
     }
 
-    /// Makes sure that reads from now on see everything decided before the call; returns the
-    /// revision that is applied here.
+    /// Gets a read index from the leader and waits until it is applied here, so that later reads
+    /// see everything decided before the call. Returns the applied revision. Fails if no quorum
+    /// confirms the index, or this node does not catch up in time.
     pub fn linearize(&self) -> BoxFuture<'_, Result<Revision, Failure>> {
         Box::pin(read_index::linearize(&self.core))
     }
@@ -354,8 +359,8 @@ impl Node {
         report::status(&self.core, local).await
     }
 
-    /// Returns the cluster status for planning a change: a member that is about to be ready gets a
-    /// moment to catch up.
+    /// Returns the cluster status for planning a change, after waiting briefly for unready members
+    /// to catch up. The status may still show unready members.
     pub async fn settled_cluster(&self) -> Result<ClusterStatus, Failure> {
         report::settled(&self.core).await
     }

@@ -171,7 +171,7 @@ impl DataDir {
     }
 
     /// Returns whether the directory has the data of a node that knows that it was removed from its
-    /// cluster. It does not take the lock.
+    /// cluster. It does not take the lock. Returns `false` if the node's identity cannot be read.
     pub fn is_removed(path: &Path) -> bool {
         read_identity(&*disk::system(), path).is_ok_and(|it| it.state == IdentityState::Removed)
     }

@@ -34,7 +34,9 @@ impl BuyerChange {
         })
     }
 
-    /// Updates the cache for the entry at revision `at`, whose writes are all in `rows`.
+    /// Updates the buyer cache for the log entry at revision `at`, whose writes are all in `rows`.
+    /// A new or changed session is cached with its user and default address, and a deleted session
+    /// is evicted. A changed user or default address is reloaded only if it is already cached.
     pub(super) fn apply(self, rows: &RowReader<'_>, at: u64) -> Result<(), Error> {
         let cache = &rows.cache.buyers;
         let has = |table, id: UserId| cache.has(&(table, Key::of(&id)));

@@ -88,7 +88,8 @@ fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Ma
 }
 
 /// Renders the overview of a sale with a draw per variant: any interventions by staff, then each
-/// variant with its outcome and a link to its verification page.
+/// variant with its outcome and a link to its verification page. Pauses between variants after the
+/// first `UNPACED_READS`, to stay within the rate limit.
 async fn variants(
     v: &Visit,
     sale: Option<&SaleBody>,

@@ -18,7 +18,9 @@ use crate::visit::Visit;
 
 const PATH: &str = "/account/name";
 
-/// Shows the form for the buyer's name and phone number, or saves it on POST.
+/// Shows the form for the buyer's name and phone number. On POST, saves them and redirects to the
+/// `next` page or the account, or shows the form again with the refusal. An empty phone field
+/// removes the number, and an absent one keeps it.
 pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     let user = v.send(op::get_me()).await?;
     let back = Some(v.next()).filter(|it| it != "/").unwrap_or_else(|| "/account".to_owned());

@@ -16,8 +16,8 @@ pub(super) fn seconds(v: &Visit, sale: &SaleBody, in_line: u32) -> u32 {
     v.host.poll_seconds(rfc3339::parse(&sale.opens_at), in_line)
 }
 
-/// Returns the hash of a sale's terms. An open page compares it with the polled `offer_version` to
-/// decide whether to reload.
+/// Returns a hash of a sale's terms, which also changes with the product and the shop's profile. An
+/// open page compares it with the polled `offer_version` to decide whether to reload.
 pub(super) fn version(v: &Visit, sale: &SaleBody, product: &ProductBody) -> String {
     offer_version(sale, product.version, (v.shop.details.version, v.shop.pay_within_seconds))
 }

@@ -47,7 +47,8 @@ pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     fill(&sentence, &time(v, &sale.opens_at))
 }
 
-/// Returns the buyer's reminder of this sale, if they have booked one.
+/// Loads the buyer's reminder of this sale. Returns `None` if they have booked none, or the shop's
+/// feature level lacks reminders.
 pub(super) async fn of(v: &Visit, sale: &str) -> Result<Option<ReminderBody>, PageError> {
     if !v.shop.offers(op::get_reminder::OPERATION) {
         return Ok(None);
@@ -80,7 +81,8 @@ pub(super) async fn book(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Cancels the buyer's reminder, if they still have one.
+/// Cancels the buyer's reminder of sale `id`, if they still have one, and redirects to the
+/// reminder's page either way.
 pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     match v.send(op::cancel_reminder(id)).await {
         Err(error) if !error.is_missing() => Err(error),

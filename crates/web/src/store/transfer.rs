@@ -14,7 +14,10 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other way to pay.
+/// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other
+/// way to pay. A reservation gets no bank details yet, only the button that commits to a transfer
+/// if `is_alone`, or else a link to the transfer page. Other orders get the bank details, in a
+/// collapsible section unless `is_alone`.
 pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
     let title = text!(v, "checkout-transfer");
     let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();

@@ -31,7 +31,7 @@ pub(super) fn note(v: &Visit, order: &OrderBody) {
 }
 
 /// Records a newly placed unpaid order in a cookie, with a hash of its idempotency key for
-/// recognising retries.
+/// recognising retries. If the order does not await payment, deletes its cookie instead.
 pub(super) fn note_placed(v: &Visit, order: &OrderBody, key: &str) {
     remember(v, order, Some(fingerprint(key)));
 }
@@ -56,7 +56,8 @@ fn fingerprint(key: &str) -> String {
 }
 
 /// Replaces the browser's unpaid-order cookies with the unpaid orders of the buyer who has just
-/// logged in.
+/// logged in. Remembers at most `UNFINISHED_MAX` orders, and changes nothing if they cannot be
+/// loaded.
 pub(crate) async fn recall(v: &Visit) {
     let unpaid = op::list_orders().query("status", OrderStatus::PaymentPending.as_str());
     let Ok(orders) = v.send(unpaid.query("limit", UNFINISHED_MAX).local()).await else { return };
@@ -68,7 +69,8 @@ pub(crate) async fn recall(v: &Visit) {
     }
 }
 
-/// Returns the ids of the orders that the browser remembers, oldest first.
+/// Returns the ids of the unpaid orders in the browser's cookies, oldest first. They may have been
+/// paid or have ended since.
 pub(super) fn known(v: &Visit) -> Vec<String> {
     v.cookies.lock().unfinished.keys().cloned().collect()
 }

@@ -148,7 +148,7 @@ impl Visit {
     }
 
     /// Looks up and stores the visitor's role, renewing the session if the access token no longer
-    /// works.
+    /// works. The role is `None` if there is no working session.
     pub(super) async fn learn_role(&mut self) {
         let tokens = self.tokens();
         self.role = self.host.role(&tokens.access.unwrap_or_default()).await;

@@ -61,7 +61,9 @@ impl Backup {
         &self.head
     }
 
-    /// Decrypts what the node attached to the backup; `None` if it attached nothing.
+    /// Decrypts and decompresses what the node attached to the backup. Returns `None` if it
+    /// attached nothing or the backup is not encrypted. Fails if the key is missing or the
+    /// attachment cannot be decrypted.
     pub fn attachment(&self) -> Result<Option<Vec<u8>>, Error> {
         let Some((text, version)) = self.head.attachment.as_ref().zip(self.head.encrypted_with)
         else {

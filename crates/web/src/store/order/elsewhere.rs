@@ -40,7 +40,9 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     }
 }
 
-/// Renders the status of an order in the external shop, with a link to it. Empty for other orders.
+/// Renders notices about an order in the external shop: it is closing, awaits a transfer, was paid
+/// late or with a different total, or is handled there. Loads and shows the link to that shop only
+/// if the order is paid or awaits a transfer. Empty for other orders.
 pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) =

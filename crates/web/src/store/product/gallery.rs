@@ -48,7 +48,8 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
 }
 
 /// Renders a picture gallery from `own`, the pictures of the variants `ids`. Falls back to the
-/// product's pictures if `own` is empty.
+/// product's pictures if `own` is empty. Without any picture, shows the first letter of the
+/// product's name.
 fn gallery(
     v: &Visit,
     product: &ProductBody,

@@ -45,7 +45,7 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
 
 /// Renders a sale's state badge. Except for a draw, it carries the labels of other states for the
 /// script to switch to. A scheduled sale's badge already reads "on sale", so the caller must hide
-/// it until the opening.
+/// it until the opening. A sale that was called off is labelled as such, whatever its state.
 pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
@@ -62,7 +62,8 @@ pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
 
 /// Renders a sale's buy and waitlist forms, and its conditions. A paused or ended sale shows none
 /// of these, but one that is paused before its opening shows its date. `country` is the shipping
-/// destination.
+/// destination. Unless the sale is closed or a draw, the forms that are not shown go into templates
+/// for the script to switch to.
 pub(super) fn forms(
     v: &Visit,
     (sale, product): (&SaleBody, &ProductBody),

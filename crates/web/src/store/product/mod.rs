@@ -119,7 +119,8 @@ async fn sale_page(
 }
 
 /// Renders the page of a sale, with the variant or the colour that `choice` names already selected.
-/// With a `buyer` or an access code, the page is personal and is not cached.
+/// With a `buyer` or an access code, the page is personal and is not cached. The page refreshes
+/// itself while the sale is paused, or does not yet take orders or entries.
 async fn sale_page_choosing(
     v: &Visit,
     sale: &SaleBody,
@@ -239,7 +240,9 @@ fn about(product: &ProductBody) -> Markup {
     html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
 }
 
-/// Assembles a product or sale page from its gallery, the purchase `panel` and its link preview.
+/// Assembles a product or sale page from its gallery, the purchase `panel` and its link preview. If
+/// the offer or a variant is sold out, visitors without script also get a link to their orders,
+/// because they may hold the last unit.
 fn page(
     v: &Visit,
     title: &str,

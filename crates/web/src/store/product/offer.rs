@@ -149,7 +149,7 @@ impl<'a> Offer<'a> {
     }
 
     /// Returns the selected variant's id, or else the selected colour's name, as [`Self::choosing`]
-    /// accepts it.
+    /// accepts it. Returns `None` if neither is selected.
     pub(super) fn choice(&self) -> Option<&'a str> {
         self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
     }

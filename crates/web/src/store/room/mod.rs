@@ -72,7 +72,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }))
 }
 
-/// Returns whether an entry of this sale still waits, after its draw has given all units to others.
+/// Checks whether a draw entry still waits although no units are available and its drawn place has
+/// not been reached. Returns `false` for an entry outside a draw, or if the sale's waitlists cannot
+/// be loaded.
 pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &SaleBody) -> bool {
     if entry.status != WaitlistEntryStatus::Waiting || entry.draw.is_none() {
         return false;
