@@ -46,7 +46,8 @@ pub(crate) fn read_current(file: Option<&Path>) -> anyhow::Result<Current> {
     Current::of(&read(file)?)
 }
 
-/// Reads the secret of a service from a file; `-` is standard input.
+/// Reads the secret of a service from a file; `-` is standard input. The secret is the file's only
+/// non-blank line, untrimmed. Fails if the file is empty, or has several such lines.
 pub(crate) fn read_secret(file: &Path) -> anyhow::Result<Password> {
     let unusable = |why: &dyn Display| usage(&format!("cannot use {}: {why}", file.display()));
     let text = secret::text(&read(Some(file))?).map_err(|why| unusable(&why))?;

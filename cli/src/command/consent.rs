@@ -32,8 +32,8 @@ pub(super) fn confirm(is_given: bool, question: &str) -> anyhow::Result<()> {
     output::confirm(question)
 }
 
-/// Asks for confirmation unless `--yes` was passed (`is_given`), and fails if the user declines.
-/// Unlike `confirm`, it needs an answer even without a terminal.
+/// Asks for confirmation unless `--yes` was passed (`is_given`), and fails unless the answer is
+/// yes. Without a terminal, it still reads the answer from standard input, unlike `confirm`.
 pub(super) fn insist(is_given: bool, question: &str) -> anyhow::Result<()> {
     if is_given {
         return Ok(());

@@ -37,8 +37,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(if found.is_none_or(|found| found.alarms.is_empty()) { exit } else { Exit::Refused })
 }
 
-/// Formats the state and round-trip time of one member's network links as a line. `links` must not
-/// be empty.
+/// Formats one member's network links as a line: each with its round-trip time, if known, and its
+/// state, unless that is `up`. `links` must not be empty.
 fn links(links: &[LinkBody]) -> String {
     let describe = |link: &LinkBody| {
         let time = link.round_trip_us.map(|us| format!("{}.{} ms", us / 1000, us % 1000 / 100));

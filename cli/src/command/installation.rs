@@ -83,7 +83,8 @@ pub(super) struct Started {
 
 impl Started {
     /// Creates enough invitations to bring the shop to three hosts, and returns their tokens. Also
-    /// prints them, unless the output is JSON.
+    /// prints them, unless the output is JSON. Returns an empty list if the shop has three members
+    /// or more.
     pub(super) async fn invite_hosts(&self) -> anyhow::Result<Vec<String>> {
         let mut tokens = Vec::new();
         for _ in self.installation.members.len()..HOSTS {

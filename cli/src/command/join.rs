@@ -104,8 +104,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns whether the node of this directory is a member, or about to become one. If not, the host
-/// joins anew.
+/// Returns whether `data_dir` has a node's data, or a marker file permits it to form or join a
+/// cluster. Returns `false` for a node that was removed from its cluster, so that its host joins
+/// anew.
 fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(permit::is_in_use(data_dir)? && !DataDir::is_removed(data_dir))
 }
@@ -133,7 +134,8 @@ fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, E
     Ok(config)
 }
 
-/// Parses the `--set` arguments into settings.
+/// Parses the `--set` arguments into settings, and reads the secret and certificate files that they
+/// name.
 fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
     let mut own = Config::default();
     args.set.iter().try_for_each(|assignment| own.set(assignment))?;
@@ -141,7 +143,9 @@ fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
 }
 
 /// Reads an invitation token, redeems it at a cluster member, and writes the new node's settings
-/// and master key to this host. Returns the node's configuration.
+/// and master key to this host. Returns the node's configuration. Fails first if the host has a
+/// node's data. If a failed attempt may have redeemed the invitation, the file `join.secret` stays,
+/// so that the same token works again.
 ///
 /// `lost` holds the settings of this host's earlier node, if that lost its data or was removed. Its
 /// service is stopped first.

@@ -34,8 +34,9 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Finds a file by its full name, or by the end of its path, as links between pages give it. The error is
-/// a message for the user.
+/// Finds a file of the manual by its full name, or by the end of its path, as links between pages
+/// give it. Ignores a fragment or query. Fails with a message for the user if no file matches, or
+/// if several do.
 fn find(wanted: &str) -> Result<&'static File, String> {
     let link = wanted.split(['#', '?']).next().unwrap_or_default().trim_start_matches("../");
     // The `type` of a problem document names the page of error codes by its other URL.

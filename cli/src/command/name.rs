@@ -159,7 +159,8 @@ async fn add(
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Formats the message that is printed after the shop's address has changed.
+/// Formats the message that is printed after the shop's address has changed. If `profile_url`
+/// points elsewhere, the message says that links in mails still lead there.
 fn renamed(NameBody { url, .. }: &NameBody, profile_url: Option<&str>) -> String {
     let links = match profile_url {
         Some(other) if !other.starts_with(url) => {

@@ -17,7 +17,8 @@ pub(crate) struct Replacement {
 impl Replacement {
     /// Writes `content` to a temporary file beside `file`, for `commit` to rename, so that a full
     /// disk is noticed before anything is replaced. Deletes the temporary files of earlier
-    /// attempts. `owner` is the user and group id to set, if any.
+    /// attempts. `owner` is the user and group id to set, if any. Creates missing parent
+    /// directories.
     pub(crate) fn prepare(
         file: &Path,
         mut content: impl Read,
@@ -59,7 +60,7 @@ fn remove_leftovers(dir: &Path, prefix: &str) -> io::Result<()> {
 }
 
 /// Atomically creates or replaces `file` with `text` and the permissions `mode`. `owner` is the
-/// user and group id to set, if any.
+/// user and group id to set, if any. Creates missing parent directories.
 pub(crate) fn replace(
     file: &Path,
     text: &str,

@@ -17,8 +17,9 @@ pub(crate) struct SavedHost {
 }
 
 impl SavedHost {
-    /// Serializes the host's shared settings and ports, to be attached to its backups. Returns
-    /// `None` if the settings cannot be read.
+    /// Serializes the host's shared settings, the contents of the secret files that they name, and
+    /// its ports for browsers, to be attached to its backups. Logs a warning and returns `None` if
+    /// such a file cannot be read.
     pub(crate) fn attachment(config: &Config) -> Option<BackupAttachment> {
         let settings = SettingsFile::shared(config).inspect_err(|why| {
             tracing::warn!("backups will lack the settings of this host: {}", why.message);

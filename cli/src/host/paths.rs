@@ -38,7 +38,8 @@ pub(crate) struct InstallPaths {
 
 impl InstallPaths {
     /// Returns the paths for an installation in `dir`, or the system-wide paths if it is `None`.
-    /// Those require root.
+    /// Fails if `dir` cannot be used in a systemd unit, or if it is `None` and the process is not
+    /// root.
     pub(crate) fn new(dir: Option<&Path>) -> Result<Self, ExitError> {
         if let Some(dir) = dir.map(absolute).transpose()? {
             return Ok(Self { data: format!("{dir}/data"), dir: dir.into(), is_system: false });
@@ -212,6 +213,7 @@ impl InstallPaths {
     /// Installs a host: its key, directories and settings, and on a system-wide installation the
     /// user, program and unit. `permit` is the marker file to create, which lets the node form or
     /// join a cluster; a restored node needs none. A removed node's data directory is moved aside.
+    /// So is a different master key. The node is not started.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
@@ -264,7 +266,8 @@ impl InstallPaths {
         Ok(())
     }
 
-    /// Writes a file that only the node's user may read. Until that user exists, root owns it.
+    /// Atomically creates or replaces a file that only its owner may read. The owner is the
+    /// service's user, or the current user with `--dir` or until the service's user exists.
     pub(crate) fn write_private(&self, file: &Path, text: &str) -> anyhow::Result<()> {
         replace(file, text, 0o600, self.owner().ok().flatten())
     }
@@ -295,7 +298,9 @@ impl InstallPaths {
         self.is_system.then(|| Ok((id("-u")?, id("-g")?))).transpose()
     }
 
-    /// Returns the command that runs the node without systemd.
+    /// Returns the command that runs the node without systemd. For a system-wide installation, the
+    /// command switches to the service's user, if `setpriv` is available and every user may run the
+    /// program.
     pub(crate) fn start_command(&self) -> anyhow::Result<String> {
         let program = if self.is_system { program::service_path() } else { template::program() };
         let (program, file) = (program?, self.settings_file());

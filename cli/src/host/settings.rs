@@ -129,7 +129,8 @@ impl SettingsFile {
         })
     }
 
-    /// Replaces the shop's name and URL, where these settings have them.
+    /// Sets `tls.acme.name` to `name`, and `setup.url` to `url`. A setting that is missing or empty
+    /// stays so.
     pub(crate) fn rename(&mut self, name: &str, url: &str) {
         for (key, value) in [("tls.acme.name", name), ("setup.url", url)] {
             if self.get(key).is_some_and(|it| !it.is_empty()) {
@@ -144,7 +145,8 @@ impl SettingsFile {
         self.files.retain(|name, _| is_kept(&format!("{name}_file")));
     }
 
-    /// Returns the value of a setting that is a plain text, such as a name or a URL.
+    /// Returns the value of a plain text setting, such as a name or a URL, without its quotes.
+    /// Returns `None` if `key` is not set here, even if it has a default.
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
         Some(self.values.get(key)?.trim_matches('"'))
     }
@@ -160,8 +162,9 @@ impl SettingsFile {
         self.over(usual)
     }
 
-    /// Returns the key of the first setting whose value differs in `config`. `dir` is the directory
-    /// of that configuration's file.
+    /// Returns the key of the first of these settings whose value differs in `config`, or `None` if
+    /// all match. Secret and certificate files are compared by their trimmed contents. `dir` is the
+    /// directory of that configuration's file.
     pub(crate) fn first_difference(
         &self,
         config: &Config,
@@ -191,7 +194,9 @@ impl SettingsFile {
     }
 
     /// Renders `cluster.toml` for the node `own`. `others` holds the name, REST address and peer
-    /// address of each other member, and `data` is the parent of the data directory.
+    /// address of each other member, and `data` is the parent of the data directory. If `own` has
+    /// ports for browsers, the API port listens only on loopback. Settings in `self` override those
+    /// that follow from `own` and `data`.
     pub(crate) fn text(&self, own: &OwnNode<'_>, others: &[[String; 3]], data: &str) -> String {
         let OwnNode { name, address, api_port, peer_port, browsers } = *own;
         let at = |port| SocketAddr::new(address, port).to_string();
@@ -223,7 +228,8 @@ impl SettingsFile {
     }
 }
 
-/// Returns whether a setting is specific to one host.
+/// Returns whether a setting is specific to one host: the node's name, data directory or master key
+/// file, or a key under `node.listen` or `network.dial`.
 fn is_host_specific(key: &str) -> bool {
     OWN.iter().any(|start| key.starts_with(start))
 }

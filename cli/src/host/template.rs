@@ -50,8 +50,8 @@ impl Template {
     }
 }
 
-/// Makes a path absolute for use in a systemd unit. Fails if it has characters that systemd would
-/// interpret, or an unresolved `..`.
+/// Makes a path absolute for use in a systemd unit, and resolves symbolic links in the part that
+/// exists. Fails if it has characters that systemd would interpret, or an unresolved `..`.
 pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
     let unusable =
         |why: &str| ExitError::new(Exit::Usage, format!("cannot use {}: {why}", path.display()));
@@ -65,7 +65,8 @@ pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
     text.map(str::to_owned).ok_or_else(|| unusable("choose a path without \" ' \\ % $ : { and .."))
 }
 
-/// Returns the path of this program.
+/// Returns the absolute path of this program. Fails if the path has characters that systemd would
+/// interpret.
 pub(crate) fn program() -> anyhow::Result<String> {
     Ok(absolute(&std::env::current_exe().context("cannot find the path of this program")?)?)
 }

@@ -27,6 +27,8 @@ pub(crate) struct Token {
 impl Token {
     /// Creates an invitation for one host to join the cluster, and returns the join token and the
     /// invitation. The cluster receives only a public key derived from the token's random secret.
+    /// Fails, with the invitation already created, if `master` lacks the key version that the
+    /// invitation names.
     pub(crate) async fn invite(
         client: &Client,
         master: &MasterKey,

@@ -15,7 +15,7 @@ const RESTART_TIME: Duration = Duration::from_secs(90);
 pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
 
 /// Renders the systemd unit that runs `program` with this settings file. Besides its data, the
-/// service may write to the `writable` directories.
+/// service may write to the `writable` directories. It may also bind ports below 1024.
 pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyhow::Result<String> {
     let (program, settings) = (quoted(program), settings.display());
     let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
@@ -33,7 +33,8 @@ pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyh
     Ok(unit.into_text())
 }
 
-/// Returns the program that a unit starts.
+/// Returns the program path in the last `ExecStart` line of a systemd unit's `text`, without quotes
+/// or arguments. Returns `None` if that line is missing or empty.
 pub(crate) fn program_in(text: &str) -> Option<&str> {
     let command = text.lines().rev().find_map(|line| line.trim().strip_prefix("ExecStart="))?;
     match command.strip_prefix('"') {
@@ -111,7 +112,8 @@ pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reads the systemd property `key` of the service of node `name`.
+/// Reads the systemd property `key` of the service of node `name`. Returns `None` if `systemctl`
+/// fails.
 fn property(name: &str, key: &str) -> Option<String> {
     run("systemctl", &["show", "--value", "--property", key, &format!("firstcome@{name}")]).ok()
 }
@@ -123,7 +125,8 @@ pub(crate) fn running_program(name: &str) -> Option<PathBuf> {
         .filter(|it| it.exists())
 }
 
-/// Returns the exit code of the node's last process.
+/// Returns the exit code that systemd reports for the last process of node `name`, or `None` if it
+/// cannot be read.
 pub(crate) fn exit_code(name: &str) -> Option<i32> {
     property(name, "ExecMainStatus")?.parse().ok()
 }

@@ -78,7 +78,8 @@ fn configured_addresses(settings: &Settings, has_peers: bool) -> [(&'static str,
     ]
 }
 
-/// Fails if a node could not listen where these settings say.
+/// Binds all of the node's configured ports, including the peer port, and releases them again.
+/// Fails if one cannot be bound, as when it is in use or two settings name it.
 pub(crate) async fn check_ports(settings: &Settings) -> anyhow::Result<()> {
     let mut held = Vec::new();
     for (key, address) in configured_addresses(settings, true) {
@@ -94,8 +95,9 @@ pub(crate) async fn bind(key: &str, address: &str) -> anyhow::Result<TcpListener
     listen(key, find(key, address).await?)
 }
 
-/// Resolves `host:port` to its first address that belongs to this machine. The error is temporary
-/// if such an address may still appear.
+/// Resolves `host:port` to its first address that belongs to this machine. Fails with a
+/// configuration error if `address` is malformed. If it does not resolve, or only to other
+/// machines, the error is temporary, because that may still change. Errors name the setting `key`.
 async fn find(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
     let not_yet = |why: String| ExitError::new(Exit::Temporary, format!("{key}: {why}"));
     let all: Vec<_> = match tokio::net::lookup_host(address).await {

@@ -109,7 +109,8 @@ impl OutcomeBody {
         (self.fates.removed_by_shop - closed, closed)
     }
 
-    /// Returns the total count of the staff interventions listed in `acts`.
+    /// Returns the sum of `count` over the staff interventions in `acts`, or 0 if there are none.
+    /// Depending on its kind, an intervention counts units or commands.
     pub fn acts_total(&self) -> u64 {
         self.acts.iter().flatten().map(|it| it.count).fold(0, u64::saturating_add)
     }

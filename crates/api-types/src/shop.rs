@@ -131,7 +131,7 @@ pub struct LinkBody {
 
 impl LinkBody {
     /// Parses a link such as `About us https://example.com`: the last word is the URL, and the rest
-    /// is the label.
+    /// is the label. A single word gives an empty label. The URL is not validated.
     pub fn read(text: &str) -> Self {
         let (label, url) =
             text.trim().rsplit_once(char::is_whitespace).unwrap_or_else(|| ("", text.trim()));

@@ -449,7 +449,8 @@ impl Settings {
         &self.tls.acme
     }
 
-    /// Returns where browsers reach the shop: `setup.url`, or else `tls.acme.name`.
+    /// Returns where browsers reach the shop: `setup.url`, or else `tls.acme.name`. Returns `None`
+    /// if neither yields a URL.
     pub fn shop_url(&self) -> Option<ShopUrl> {
         self.setup_url().or_else(|| self.tls.acme.name.parse().ok())
     }

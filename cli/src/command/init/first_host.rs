@@ -121,7 +121,8 @@ pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
 }
 
 /// Checks that a host which is already set up matches the arguments and still has its data, and
-/// returns its `config`, so that `init` can continue.
+/// returns its `config`, so that `init` can continue. A `url` that differs from the settings is
+/// accepted if its port is the same, and the running node reports that the shop was renamed to it.
 async fn resume(
     paths: &InstallPaths,
     config: Config,
@@ -158,7 +159,8 @@ async fn resume(
 
 /// Validates the settings, ports and DNS records, writes the first host's files, and returns its
 /// configuration. Reuses an existing master key, and data that `uninstall` has kept, unless that
-/// node was removed from its cluster.
+/// node was removed from its cluster. Fails before writing anything if the host has other node
+/// data, or if the kept data lacks its master key or belongs to a shop that still runs.
 async fn install(
     paths: &InstallPaths,
     address: IpAddr,

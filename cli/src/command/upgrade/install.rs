@@ -38,8 +38,10 @@ pub(super) struct Args {
     allow_downgrade: bool,
 }
 
-/// Runs `upgrade install`: installs the running program as this host's service unless it is
-/// already, and prints the next step.
+/// Runs `upgrade install`: installs the running program as this host's service and restarts the
+/// node, unless the service is up to date. In both cases, waits until the node is ready, and prints
+/// the next step. Fails without root, without a systemd service from `init --address` or `join`, or
+/// while another `upgrade install` or `uninstall` runs.
 pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     let paths = InstallPaths::new(None)?;
     let config = paths
@@ -128,10 +130,11 @@ impl<'a> Host<'a> {
         unit::running_program(self.name).is_some_and(|it| program::is_same(program::OWN, it))
     }
 
-    /// Drains the node, replaces its program and unit, and restarts it. Tries to roll back if the
-    /// new program exits, unless the upgrade is already finalized. Asks for confirmation instead of
-    /// draining if the restart will interrupt the shop. A node that does not answer is restarted
-    /// without either.
+    /// Drains the node, replaces its program and unit, restarts it, and waits until it is ready. If
+    /// the new program exits, tries to roll back unless the upgrade is already finalized, and fails
+    /// in any case. Also fails if the service then runs another program. Asks for confirmation
+    /// instead of draining if the restart will interrupt the shop. A node that does not answer is
+    /// restarted without either.
     ///
     /// Fails before changing anything if this program is too old, or if the cluster cannot spare
     /// the node now.
@@ -245,7 +248,7 @@ impl<'a> Host<'a> {
     /// Tries to restore the saved program and systemd unit and to restart the node, and returns a
     /// sentence for the operator about the result. Changes nothing if a package owns the program,
     /// or if nothing was saved. Reinstalls the new program if the old one refuses the upgraded
-    /// data.
+    /// data. Waits for the old program to become ready, and fails if it runs but does not.
     async fn roll_back(&self) -> anyhow::Result<String> {
         let [saved_program, saved_unit] = previous_files();
         if program::is_packaged(&self.path) {
@@ -277,7 +280,8 @@ impl<'a> Host<'a> {
         Ok("The earlier program and unit are back, but they do not start either.".to_owned())
     }
 
-    /// Installs the program at `source` and the given unit text, and restarts the node.
+    /// Installs the program at `source` and the given unit text, and restarts the node. Does not
+    /// wait until the node is ready.
     fn switch_to(&self, source: &Path, unit: &str) -> anyhow::Result<()> {
         program::copy(source, &self.path)?;
         file::replace(Path::new(unit::FILE), unit, 0o644, None)?;

@@ -7,7 +7,8 @@ use super::document::Document;
 use super::outcome::{Finding, Outcome, Reported};
 
 /// Checks that a draw's current outcome can have followed from the `earlier` one: nothing was
-/// rewritten, and no counter went backwards.
+/// rewritten, and no counter went backwards. Also fails if `earlier` does not fit `draw`, or if
+/// there is no current outcome. Both `Ok` and `Err` hold a sentence for the user.
 pub(super) fn moved_on(earlier: &Outcome, now: &Reported, draw: &Document) -> Finding {
     if let Some(wrong) = earlier.check(draw).into_iter().find_map(|(_, finding)| finding.err()) {
         return Err(format!("The earlier outcome does not fit this draw. {wrong}"));
@@ -55,8 +56,10 @@ pub(super) fn moved_on(earlier: &Outcome, now: &Reported, draw: &Document) -> Fi
     }
 }
 
-/// Returns whether a place in a draw may go from status `old` to `new`. A place that the shop
-/// removed may get an order again only if the outcome lists a new intervention (`has_new_acts`).
+/// Returns whether a place in a draw may go from status `old` to `new`. Any status may stay, and
+/// `Waiting` may become any other. `Holding` and `Unpaid` may become anything but `Waiting` or
+/// `OverLimit`. So may `RemovedByShop`, but only if the outcome lists a new intervention
+/// (`has_new_acts`). `Paid` may become `Left` or `RemovedByShop`. All other statuses are final.
 fn may_become(old: &Fate, new: &Fate, has_new_acts: bool) -> bool {
     let has_order = !matches!(new, Fate::Waiting | Fate::OverLimit);
     old == new

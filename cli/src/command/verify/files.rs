@@ -55,7 +55,8 @@ pub(super) fn documents(path: &Path) -> anyhow::Result<Vec<Document>> {
     document_paths(path)?.iter().map(|file| document(file)).collect()
 }
 
-/// Loads the draw outcomes that were saved beside the draw documents at `path`.
+/// Loads the draw outcomes that were saved beside the draw documents at `path`. Skips draws without
+/// a saved outcome, but fails if `path` has no draw document.
 pub(super) fn outcomes(path: &Path) -> anyhow::Result<Vec<Outcome>> {
     let mut found = Vec::new();
     for file in document_paths(path)? {

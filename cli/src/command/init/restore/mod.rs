@@ -85,7 +85,8 @@ pub(super) struct Request {
 
 impl Args {
     /// Validates the restore flags, and converts them to a request. Returns `None` without
-    /// `--from`.
+    /// `--from`. Fails for `--archive` without `--from`, and for `--force` with
+    /// `--connections drop`.
     pub(super) fn into_request(self) -> Result<Option<Request>, ExitError> {
         match self.from.clone().zip(self.connections) {
             None if self.archive.is_named() => Err(usage("--archive has no effect without --from")),
@@ -157,9 +158,9 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
-/// Returns the host's own master key, if it has every version of the given one. Replacing it with
-/// an earlier copy would drop the later versions, and the next `keys add` would give their numbers
-/// to other keys.
+/// Returns the host's own master key if it has every version of `given`, or `None` if it lacks one
+/// or cannot be loaded. Replacing it with an earlier copy would drop the later versions, and the
+/// next `keys add` would give their numbers to other keys.
 fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey> {
     let own = credentials::load(&paths.key_file()).ok()?;
     let (own_text, given_text) = (own.to_file_text(), given.to_file_text());
@@ -179,7 +180,7 @@ struct Restore<'a> {
 
 impl Restore<'_> {
     /// Returns a line of text that identifies this restore: the backup, how far the archive is
-    /// replayed, and the purpose.
+    /// replayed, and the choice of `--connections`.
     fn receipt(&self) -> String {
         let (head, archive) = (&self.source.head, self.source.archive.as_ref());
         let (target, connections) = (archive.map(|_| self.source.target), self.request.connections);
@@ -215,9 +216,10 @@ impl Restore<'_> {
         Ok(config)
     }
 
-    /// Restores the backup into this host's data directory and writes the host's files. Returns the
-    /// new configuration and a report. Unless forced or rehearsing, fails if the old shop still
-    /// answers. Raises the feature level of a backup from below level 4.
+    /// Restores the backup into this host's data directory, under a new node id, and writes the
+    /// host's files. Returns the new configuration and a report. Fails if the host has a node's
+    /// data or a port is taken, and, without `--force` or `--connections drop`, if the old shop
+    /// still answers. Raises the feature level of a backup from below level 4.
     ///
     /// `lost` is the configuration of an earlier node on this host that has lost its data. Its
     /// systemd service is stopped. Its settings file is moved aside, unless this run repeats the

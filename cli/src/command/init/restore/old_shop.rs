@@ -53,7 +53,8 @@ impl OldShop {
     /// Builds the restored host's settings: flags override the backup's settings, which override
     /// the defaults. `Connections::Drop` leaves out saved settings that reach the real shop's
     /// relay, providers or backups. Also returns the ports for browsers, or `None` if ACME is
-    /// switched off.
+    /// switched off. Fails if no HTTPS URL with a DNS name is known, or if the backup has no trace
+    /// of ACME and `--accept-acme-terms` is missing.
     pub(super) fn settings(
         &self,
         answers: &Answers,
@@ -105,7 +106,8 @@ impl OldShop {
         Ok((all, serves_browsers.then_some(BrowserPorts { https, http })))
     }
 
-    /// Returns the stored ACME certificate of the shop's primary name.
+    /// Returns the stored ACME certificate of the shop's primary name, or else the one in the
+    /// `Acme` row. Returns `None` if the backup has neither.
     fn certificate(&self) -> Option<&AcmeCertificate> {
         let listed = self.names.as_ref().and_then(|it| it.address()?.certificate.as_ref());
         listed.or(self.acme.certificate.as_ref())

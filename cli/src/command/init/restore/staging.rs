@@ -45,7 +45,8 @@ impl Staging {
         self.dir.join("data")
     }
 
-    /// Moves the data to its final place in one durable step.
+    /// Renames the restored data's directory to `to` in one durable step. Whether or not that
+    /// succeeds, deletes what is left in the staging directory, and releases the lock.
     pub(super) fn commit(self, to: &Path) -> anyhow::Result<()> {
         let rename = || {
             fs::rename(self.path(), to)?;
