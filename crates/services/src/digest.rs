@@ -74,7 +74,9 @@ fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> 
     })
 }
 
-/// Counts the orders and payments that are waiting for staff, as on the console's start page.
+/// Counts the orders and payments that are waiting for staff, as on the console's start page. Each
+/// count stops at `COUNTED_MAX`. The orders to ship exclude those with an open withdrawal, and
+/// pre-orders that are not due by `today`.
 fn waiting(rows: &ReadView, today: Date) -> Waiting {
     let all = OrderFilter::default();
     let to_ship = OrderFilter {

@@ -94,7 +94,8 @@ impl DrawWorker {
         }
     }
 
-    /// Waits for a draw's randomness, and proposes it repeatedly with backoff. Never returns: the
+    /// Waits until a draw is due, gets its randomness from the beacon, or from the cluster's keys
+    /// if the draw has no beacon, and proposes it repeatedly with backoff. Never returns: the
     /// caller stops the task once the randomness is stored.
     async fn propose_randomness(self: Arc<Self>, draw: Awaited) {
         while self.node.log_time() < draw.due {

@@ -21,8 +21,10 @@ pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
 /// How long a step may take from its proposal until this node has applied it.
 const STEP_TIME: Duration = Duration::from_secs(10);
 
-/// Advances the unfinished bulk mailings while this node is the leader, which queues their mails in
-/// batches. `per_day` returns the daily limit `mail.notices_per_day`, if any. Never returns.
+/// Advances the unfinished bulk mailings, which queues their mails in batches. Acts only on the
+/// leader, and not while the shop is on hold after a restore. Queues nothing while the outbox or
+/// the daily limit has no room. `per_day` returns that limit, `mail.notices_per_day`, if any. Never
+/// returns.
 pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>) {
     loop {
         let per_day = per_day();

@@ -54,8 +54,9 @@ async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Ce
     }
 }
 
-/// Updates `site` with the stored DNS names and ACME account thumbprint, and returns the names.
-/// Returns `None` if there are none, or they cannot be read.
+/// Updates `site` with the shop's DNS names and ACME account thumbprint, and returns the names.
+/// Without an account, a hash of the cluster's id stands in for the thumbprint. Returns `None` and
+/// changes nothing if this node does not use ACME, or the state cannot be read.
 fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
     let (names, acme) = node.read(|rows| (site.names(rows), rows.get::<Acme>(()))).ok()?;
     let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));

@@ -75,9 +75,9 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
 /// The members of the European Union.
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
 
-/// Returns the name and findings of the checklist item for the EU's withdrawal function. Returns
-/// `None` if the shop is not in the EU and has no shipping rule for it, or if the cluster's feature
-/// level is too low.
+/// Returns the name and findings of the checklist item for the EU's right of withdrawal, with a
+/// finding if the shop's `withdrawal` setting is off. Returns `None` if the shop is not in the EU
+/// and has no shipping rule for an EU country, or if the cluster's feature level is too low.
 fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let mut members = EU.split(' ').filter_map(CountryCode::new);
     let is_due =

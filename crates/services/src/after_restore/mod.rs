@@ -140,8 +140,9 @@ impl AfterRestore {
     }
 
     /// Returns the commands that drop the old invitations and ACME account, and record the
-    /// restore's purpose. Unless this is the real shop, they also drop connections; a rehearsal's
-    /// webhooks are disabled too. Commands that the restored feature level lacks are left out.
+    /// restore's purpose. Unless this is the real shop, they also drop the stored credentials of
+    /// external services. For a rehearsal, they also stop certificate orders and disable webhooks.
+    /// Commands that the restored feature level lacks are left out.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
         let (purpose, level, mut commands) = (self.purpose, rows.level(), Vec::new());
         if level.has(Feature::Connections) {

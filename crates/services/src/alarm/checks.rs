@@ -439,15 +439,17 @@ fn is_clone(cluster: &ClusterStatus) -> bool {
     cluster.members.iter().any(|it| it.conditions.contains_key(CLONED))
 }
 
-/// Returns an alarm text if no node has made the last two scheduled backups. The leader leaves
-/// backups to the followers, so this returns `None` if the other members were not polled.
+/// Returns an alarm text if no node has made the last two scheduled backups. Returns `None` if no
+/// backups are scheduled, or if there are other members and they were not polled, because the
+/// leader leaves backups to the followers.
 fn stale_backups(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let stale_at = reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
     let knows = !cluster.is_local || cluster.members.len() == 1;
     (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
 }
 
-/// Returns the error of a member whose latest backup has failed.
+/// Returns the name and error of the first member whose latest backup has failed, as one text.
+/// Returns `None` if no member reports a failure.
 fn backup_failure(cluster: &ClusterStatus) -> Option<String> {
     let mut members = cluster.members.iter();
     members.find_map(|it| Some(format!("{} {}", it.name, it.conditions.get(BACKUP_FAILED)?)))

@@ -49,7 +49,8 @@ impl Raised {
         Alarm { name: name.into(), node, detail, remedy: format!("{remedy}: {page}").into() }
     }
 
-    /// Returns the texts that the mail about this alarm shows.
+    /// Returns the texts that the mail about this alarm shows, with the cause cut to one line. The
+    /// node's name is left out if the alarm is about the ACME certificate, which all nodes share.
     fn to_text(&self) -> AlarmText {
         let Check { name, remedy, page, .. } = *self.check;
         // All nodes share the certificate from ACME, so its trouble is worth one mail, not one per node.
@@ -64,8 +65,8 @@ impl Raised {
     }
 }
 
-/// Reduces a text to one short, printable line, as the rule that stores an alarm requires. The text may
-/// quote paths and other servers' replies.
+/// Reduces a text to one short, printable line, as the rule that stores an alarm requires. The text
+/// may quote paths and other servers' replies. A blank result becomes `?`.
 fn one_line(text: &str) -> String {
     let printable = |c: char| if c.is_ascii_graphic() || c.is_alphanumeric() { c } else { ' ' };
     let line: String = text.chars().map(printable).take(TEXT_CHARS_MAX).collect();

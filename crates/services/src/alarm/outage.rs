@@ -44,8 +44,10 @@ impl OutageMail {
         Self { node, keyring, mailer, file: data_dir.join(FILE) }
     }
 
-    /// Watches for an outage that stops the outbox, and then mails the admins directly, at most
-    /// once a day. A restored copy that is on hold sends nothing. Never returns.
+    /// Mails the admins directly, at most once a day, when an outage stops the outbox: the cluster
+    /// has had no working leader for `RESTART_TIME`, or this node is a clone or a leader whose
+    /// state hash is disputed. Retries until a mail is accepted. A restored copy that is on hold
+    /// sends nothing. Never returns.
     pub(crate) async fn run(self) {
         let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
         let mut mailed_at = stored.trim().parse().ok().map(Millis::new);
@@ -82,8 +84,9 @@ impl OutageMail {
         })
     }
 
-    /// Mails the current alarms directly to the admins. Returns whether any mail was accepted, and
-    /// if so saves `now` to a file so that a restart does not repeat the mail.
+    /// Polls the members, and mails the current alarms directly to the admins. Returns whether any
+    /// mail was accepted, and if so saves `now` to a file so that a restart does not repeat the
+    /// mail. Sends nothing and returns `false` if there is no alarm or no mail transport.
     async fn send(&self, now: Millis) -> bool {
         let cluster = self.node.poll_members().await;
         let alarms: Vec<_> = find(&self.node, &cluster, now).iter().map(Raised::to_text).collect();

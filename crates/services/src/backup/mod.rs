@@ -145,7 +145,9 @@ impl Backups {
         matches!(self.configured.as_deref(), Some(Store::Bucket(_)))
     }
 
-    /// Returns the store of the bucket that this node uses, and its index in `progress`.
+    /// Returns the store of the bucket that this node uses, and its index in `progress`. A bucket
+    /// in the node's settings wins over the cluster's connection. Returns `None` if there is
+    /// neither.
     fn bucket(&self) -> Option<(Arc<Store>, usize)> {
         if self.is_bucket_configured() {
             return self.configured.clone().zip(Some(0));
@@ -153,7 +155,7 @@ impl Backups {
         self.connected.borrow().clone().zip(Some(1))
     }
 
-    /// Returns the address of the bucket that this node uses.
+    /// Returns the address of the backup bucket that this node uses, or `None` if it has none.
     pub(crate) fn bucket_summary(&self) -> Option<String> {
         self.bucket().map(|(store, _)| store.to_string())
     }
@@ -165,7 +167,8 @@ impl Backups {
         self.progress.lock()[slot].as_ref()?.failure.clone()
     }
 
-    /// Tests the bucket that this node uses; `None` if it has none.
+    /// Tests this node's backup bucket by uploading, listing and deleting a small file. Returns
+    /// `None` if the node has no bucket.
     pub(crate) async fn test_bucket(&self) -> Option<Result<(), TestFailure>> {
         let (store, _) = self.bucket()?;
         let Store::Bucket(bucket) = &*store else { return None };

@@ -23,7 +23,9 @@ pub(super) struct Policy {
 
 /// Returns the backups of one node that the policy does not keep, oldest first. `newest` is always
 /// kept, whatever the timestamps say. So are backups of later incarnations, which an old node that
-/// still runs must not delete.
+/// still runs must not delete. Otherwise at most `policy.keep` remain. With
+/// `policy.expired_before`, older backups are surplus, and all but the latest `RECENT` are thinned
+/// out to one a day.
 pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) -> Vec<BackupId> {
     all.retain(|id| *id != newest && id.incarnation <= newest.incarnation);
     all.sort();
@@ -43,7 +45,7 @@ pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) 
 
 /// Returns whether a file is an expired backup of a node that is no longer a member, so that nobody
 /// else would delete it. Only names such as `n3`, which `init` and `join` give, count: other files
-/// may be anybody's.
+/// may be anybody's. Nor do backups from an incarnation later than `incarnation` count.
 pub(super) fn is_left_behind(
     file: &str,
     members: &[&str],

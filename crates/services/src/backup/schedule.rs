@@ -43,8 +43,9 @@ pub(super) struct Schedule<'a> {
 
 impl Schedule<'_> {
     /// Makes each backup when it is due and `may_back_up` allows it, and deletes old backups as the
-    /// retention settings and the free disk space require. A node that cannot sell does not save
-    /// the same state twice. Passes the current progress to `report` regularly. Never returns.
+    /// retention settings and the free disk space require. A failed backup is retried after a tenth
+    /// of `backup.every`. A node that cannot sell does not save the same state twice. Passes the
+    /// current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
         let Self { node, store, options } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
@@ -96,8 +97,9 @@ impl Schedule<'_> {
         }
     }
 
-    /// Saves a backup. A destination that hangs gives no error for a long time, so an attempt that is still
-    /// running after half of `backup.every` is reported as failing.
+    /// Saves a backup, and returns its id. A destination that hangs gives no error for a long time,
+    /// so a failure is passed to `report` if the attempt is still running after half of
+    /// `backup.every`. The attempt is not canceled, and may still succeed.
     async fn save(&self, progress: &Progress, report: impl Fn(&Progress)) -> io::Result<BackupId> {
         let mut saving = std::pin::pin!(self.store.save(self.node));
         if let Ok(result) = timeout(self.options.every / 2, &mut saving).await {
@@ -134,9 +136,10 @@ impl Schedule<'_> {
         Instant::now() >= progress.due_at || progress.made_at.is_some_and(is_old)
     }
 
-    /// Returns whether this node may make a backup now. A leader with followers may not. Nor may a
-    /// suspected clone, or a member that has no data or has not caught up, because its backup would
-    /// count as fresh and displace a good one. Without a leader, catching up is not required.
+    /// Returns whether this node may make a backup now, and waits for it to catch up if necessary.
+    /// A leader with followers may not. Nor may a suspected clone, or a member that has no data or
+    /// cannot catch up, because its backup would count as fresh and displace a good one. Without a
+    /// leader, catching up is not required.
     async fn may_back_up(&self) -> bool {
         let node = self.node;
         let leads_others =
@@ -155,7 +158,9 @@ impl Schedule<'_> {
         }
     }
 
-    /// Returns the reason why no backup may be deleted now, or `None` if deleting is allowed.
+    /// Returns the reason why no backup may be deleted now: this node may be a clone, it lacks the
+    /// order archive, or the shop is on hold after a restore. Returns `None` if deleting is
+    /// allowed.
     fn why_all_are_kept(&self) -> Option<&'static str> {
         if self.node.may_be_clone() {
             Some("this node is a copy")

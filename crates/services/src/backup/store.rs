@@ -17,7 +17,9 @@ pub(super) enum Store {
 }
 
 impl Store {
-    /// Writes a backup of the node atomically, and returns its id.
+    /// Writes a backup of the node atomically, and returns its id. If the node cannot sell, the id
+    /// carries the time of its last applied entry instead of the current time. A directory refuses
+    /// a backup that would use up its reserve of free space.
     pub(super) async fn save(&self, node: &Node) -> io::Result<BackupId> {
         let mut backup = node.backup().await.map_err(io::Error::other)?;
         let next = move || backup.next_part().map_err(io::Error::other).transpose();

@@ -60,7 +60,8 @@ impl TlsFiles {
     }
 
     /// Loads the certificate for the REST API (TLS 1.2 and 1.3), and returns it with the details of
-    /// the loaded certificates. Verifying the node's certificate is left to clients.
+    /// the loaded certificates. If `tls.api.client_ca` is set, clients' certificates are checked
+    /// against it. Verifying the node's certificate is left to clients.
     pub(super) fn for_clients(&self) -> Result<(ApiCertificate, Vec<CertificateInfo>), String> {
         let authorities = self.authorities(Usage::ClientCa)?;
         let (own, key) = self.own(Usage::Api, "tls.api.key")?;
@@ -112,7 +113,8 @@ pub(super) struct ApiCertificate {
     der: CertificateDer<'static>,
 }
 
-/// Returns the TLS settings of a port that serves HTTP.
+/// Returns the TLS settings of a port that serves HTTP/2 and HTTP/1.1. Sessions can be resumed with
+/// tickets, unless `clients` asks for client certificates.
 pub(super) fn server_config(
     certificates: Arc<dyn ResolvesServerCert>,
     clients: Arc<dyn ClientCertVerifier>,
@@ -174,7 +176,8 @@ pub(crate) struct Issued {
 }
 
 impl Issued {
-    /// Reads a chain and its key in PEM, and checks that they are for this name.
+    /// Parses a certificate chain and its private key from PEM. Fails if either is missing, they do
+    /// not match, or the certificate does not cover `name`. Its issuer and expiry are not checked.
     pub(crate) fn read(pem: &[u8], name: &str) -> Result<Self, String> {
         let unusable = |why: &dyn std::fmt::Display| format!("the certificate is unusable: {why}");
         let mut entries = entries(pem, Usage::Acme).map_err(|why| unusable(&why))?;

@@ -53,10 +53,11 @@ impl From<Failure> for ChangeError {
 }
 
 impl Connections {
-    /// Merges a change into a service's stored settings, tests the result, and returns the command
-    /// that stores it. If the change sets `new_account`, also returns the number of refundable
-    /// payments that the new keys cannot reach. For SMTP, notifies the admins through the old
-    /// relay.
+    /// Merges a change into a service's stored settings, tests them against that service, and
+    /// returns the command that stores them encrypted. Fails if a field is invalid or the test
+    /// fails. Payment keys that cannot find the newest payment are refused unless the change sets
+    /// `new_account`; with it, the number of refundable payments that the new keys cannot reach is
+    /// returned too. For SMTP, also mails the admins through the old relay.
     pub async fn prepare(
         &self,
         service: Service,
@@ -88,8 +89,9 @@ impl Connections {
         Ok((ConnectionSet { service, if_version, sealed, is_new_account, told }, left_behind))
     }
 
-    /// Returns the command that removes a connection, or fails if open payments still need it. For
-    /// SMTP, notifies the admins through the relay first.
+    /// Returns the command that removes a service's stored connection, even if there is none. Fails
+    /// for a provider with open payments, unless `cluster.toml` configures that provider too. For a
+    /// stored SMTP connection, first mails the admins through the current relay.
     pub async fn prepare_removal(&self, service: Service) -> Result<ConnectionRemove, ChangeError> {
         let Some(row) = self.node.read(|rows| rows.get::<Connection>(service.number()))? else {
             return Ok(ConnectionRemove { service, told: Vec::new() });

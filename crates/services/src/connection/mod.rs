@@ -170,7 +170,8 @@ impl Connections {
         }
     }
 
-    /// Tests a service with the settings that this node currently uses.
+    /// Tests a service by contacting it with the settings that this node currently uses. Fails with
+    /// `not_configured` if there are none.
     pub async fn test(&self, service: Service) -> Result<(), TestFailure> {
         let name = service.as_str();
         let detail = format!("{name} is not set: run `firstcome connection set {name}`");

@@ -123,7 +123,8 @@ impl JoinServer {
     }
 }
 
-/// Records the removal of a member in the log, and then removes it from the cluster.
+/// Proposes an audit entry for the removal of a member, and then removes the member from the
+/// cluster.
 async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
     let request = ClusterRequest::RemoveMember(member.id);
     let (actor, action) = (

@@ -81,7 +81,7 @@ fn title(locale: Locale, alarm: &AlarmText) -> String {
     locale.format(&format!("alarm-{}", alarm.name), None)
 }
 
-/// The alarm's name and its node, such as `disk_low, n2`.
+/// Returns the alarm's name, followed by its node if it has one, such as `disk_low, n2`.
 fn label(alarm: &AlarmText) -> String {
     alarm.node.as_ref().map_or_else(|| alarm.name.clone(), |node| format!("{}, {node}", alarm.name))
 }

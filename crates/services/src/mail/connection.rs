@@ -50,8 +50,9 @@ pub(crate) struct RelayLogin {
 }
 
 impl RelayLogin {
-    /// Validates the relay's settings, and builds the SMTP route that uses them. `file` supplies
-    /// the settings that are not part of a connection.
+    /// Validates the relay's settings, and builds the SMTP route that uses them, without contacting
+    /// the relay. A user name and a password must come together. `file` holds the options from
+    /// `cluster.toml`, which supply the settings that the connection leaves out.
     pub(crate) fn route(&self, file: &MailOptions) -> Result<Route, Invalid> {
         let options = self.options(file)?;
         if let Some((key, what)) = options.contradiction() {
@@ -73,7 +74,8 @@ impl RelayLogin {
     }
 
     /// Validates the relay's settings, and merges them over `file`, the options from
-    /// `cluster.toml`.
+    /// `cluster.toml`. The host is required, and so is the sender unless `file` names one. An empty
+    /// TLS mode means implicit TLS on that mode's standard port, and STARTTLS on any other.
     fn options(&self, file: &MailOptions) -> Result<MailOptions, Invalid> {
         if self.host.is_empty() {
             return Err(Invalid::required("/host"));

@@ -185,7 +185,8 @@ impl Mailer {
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
     }
 
-    /// Returns the settings that are in use.
+    /// Returns the mail settings in use: those of the cluster's SMTP connection, unless there is
+    /// none or `cluster.toml` names a relay.
     pub fn options(&self) -> MailOptions {
         self.route().options.clone()
     }

@@ -45,7 +45,8 @@ impl Pacer {
         self.limited_since.is_some()
     }
 
-    /// Records that the relay has reported a rate limit or a quota.
+    /// Records that the relay has reported a rate limit or a quota. If a limit is already in
+    /// effect, its start time is kept.
     pub(super) fn limited(&mut self, now: Instant) {
         self.limited_since.get_or_insert(now);
     }
@@ -75,7 +76,9 @@ impl Pacer {
         self.pace.map_or(unpaced, |pace| pace.gap.max(unpaced))
     }
 
-    /// Takes send slots for up to `wanted` bulk mails, and returns how many may start now.
+    /// Takes send slots for up to `wanted` bulk mails, and returns how many may start now. Grants
+    /// all unless a limit of the relay has set a slower pace. That pace doubles after each of its
+    /// periods, until it is dropped.
     pub(super) fn take(&mut self, wanted: usize, now: Instant) -> usize {
         if let Some(pace) = &mut self.pace {
             while pace.gap >= GAP_MIN && pace.since + pace.period <= now {

@@ -51,8 +51,10 @@ impl PoisonDetector {
         self.doubted_since = None;
     }
 
-    /// Records a failed delivery, and returns its error classified as per-message or relay-wide,
-    /// based on recent deliveries.
+    /// Records a failed delivery, and returns its error classified as per-message or relay-wide. A
+    /// mail that keeps failing while others get through is blamed alone; ambiguous refusals of
+    /// several recipients in a row are blamed on the relay. For the first `DOUBT_TIME`, an
+    /// undecided refusal is marked to be retried without counting as a failure.
     pub(super) fn failed(
         &mut self,
         (effect, recipient): (&str, &str),

@@ -30,7 +30,9 @@ pub(super) enum Transport {
 
 impl Route {
     /// Builds the MIME message for `email`. Its `Message-ID` is made from `effect`, the id of the
-    /// outbox entry. Fails if that id or the recipient is invalid.
+    /// outbox entry. Fails if that id or the recipient is invalid. Bulk mail gets the configured
+    /// bulk sender and headers. A reply address that is invalid, or not ASCII before the `@`, is
+    /// left out.
     pub(super) fn message(&self, effect: &str, email: &Email) -> Result<Message, MailError> {
         // The id becomes a file name and part of a header, so its characters are restricted.
         if effect.is_empty()
@@ -91,7 +93,7 @@ impl Route {
     }
 
     /// Sends a mail that bypasses the outbox, over a new connection. Returns the server's reply, or
-    /// `None` if the transport writes mail to files.
+    /// `None` if the transport writes mail to files. Fails if no transport is configured.
     pub(super) async fn send_at_once(&self, email: &Email) -> Result<Option<String>, MailError> {
         let id = format!("test_{:032x}", rand::random::<u128>());
         let message = self.message(&id, email)?;

@@ -162,8 +162,9 @@ impl SmtpTransport {
         self.within_timeout(self.connect()).await.map_err(MailError::in_greeting)
     }
 
-    /// Sends a mail, and then pools or closes the connection. `mails` is the number of mails that
-    /// the connection has already carried.
+    /// Sends a mail, and returns the server's reply. The connection goes back to the idle pool
+    /// after a success or a refusal of only this mail, until it has carried `MAILS_MAX` mails;
+    /// otherwise it is closed. `mails` is the number of mails that it has already carried.
     async fn send_over(
         &self,
         mut connection: AsyncSmtpConnection,
@@ -192,6 +193,9 @@ impl SmtpTransport {
     }
 
     /// Sends the commands `MAIL FROM`, `RCPT TO` and `DATA`, which precede a mail's content.
+    /// Refuses a non-ASCII recipient if the server lacks SMTPUTF8. Remembers the last accepted
+    /// recipient, and tries that address after an ambiguous refusal to see whether the server
+    /// refuses everyone.
     async fn send_envelope(
         &self,
         connection: &mut AsyncSmtpConnection,
@@ -297,7 +301,8 @@ impl SmtpTransport {
         Ok(connection)
     }
 
-    /// Upgrades the connection with STARTTLS and logs in, each if it is configured.
+    /// Upgrades the connection with STARTTLS and logs in, each if it is configured. Fails instead
+    /// of continuing unencrypted if STARTTLS is configured but the server does not offer it.
     async fn secure(&self, connection: &mut AsyncSmtpConnection) -> Result<(), MailError> {
         if let Encryption::StartTls(parameters) = &self.encryption {
             if !connection.can_starttls() {
@@ -356,7 +361,8 @@ fn io_cause(error: &Error) -> Option<&std::io::Error> {
     None
 }
 
-/// Returns the user name and the password from its file, or `None` if no user is configured.
+/// Returns the user name and the password from its file, or `None` if no user is configured. Fails
+/// if the file does not hold a password on a single line.
 fn login(options: &SmtpOptions) -> Result<Option<(String, String)>, MailSetupError> {
     if options.user.is_empty() {
         return Ok(None);

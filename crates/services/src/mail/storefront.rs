@@ -93,7 +93,8 @@ impl Storefront {
         }
     }
 
-    /// The reader's language if the shop offers it, or else the shop's own.
+    /// Returns the locale for the reader's language if the shop offers it, or else for the shop's
+    /// first language.
     pub(super) fn locale(&self, language: Language) -> Locale {
         Locale::among(&self.languages, language.tag())
     }
@@ -120,7 +121,9 @@ impl Storefront {
         Some(Block::Button { label, url })
     }
 
-    /// Whether the buyer of an order was shown how to pay by transfer, or may have been.
+    /// Returns whether the buyer of an order was shown how to pay by bank transfer, or may have
+    /// been. That holds if the order records it, or if the shop offers transfers and the order is
+    /// not free, not handled by an external shop, and not an uncommitted reservation.
     pub(super) fn has_asked_for_transfer(&self, order: &Order) -> bool {
         let is_offered = self.payment_instructions.is_some() && order.total > 0;
         order.extra.is_transfer_asked

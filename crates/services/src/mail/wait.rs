@@ -40,8 +40,9 @@ struct Queue {
 }
 
 impl CodeWait {
-    /// Returns the estimated seconds until a new e-mail code is sent, or `None` if the wait is too
-    /// short to mention.
+    /// Returns the estimated seconds until a new e-mail code is sent, rounded up to a multiple of
+    /// `STEP_SECONDS`, or `None` if the wait is shorter than that. The estimate is cached for
+    /// `PERIOD`.
     pub fn seconds(&self, node: &Node) -> Option<u32> {
         let mut kept = self.0.lock();
         if kept.is_none_or(|(at, _)| at.elapsed() >= PERIOD) {
@@ -74,7 +75,8 @@ impl Queue {
 
 impl Estimate {
     /// Returns the updated estimate of the wait, from the queue's length and how fast it has
-    /// drained.
+    /// drained. If the queue has not moved, or no rate is known yet, the estimate is at least as
+    /// long as the oldest mail has waited.
     fn next(self, queue: Queue, now: Millis) -> Self {
         let elapsed_us = u64::try_from(now.get() - self.at.get()).unwrap_or(0).saturating_mul(1000);
         // If all of them have left, the relay may have been idle for part of the time.

@@ -11,7 +11,7 @@ const URL_SETTING: &str = "setup.url";
 
 impl Site {
     /// Returns the DNS names in this node's settings, by setting key, so that other members can
-    /// compare them.
+    /// compare them. The map is empty if the settings have no name for ACME.
     pub fn described_settings(&self) -> BTreeMap<String, String> {
         let Some(name) = &self.options.name else { return BTreeMap::new() };
         let both =
@@ -20,7 +20,9 @@ impl Site {
     }
 }
 
-/// Returns `doctor`'s advice about the shop's names, such as a setting that differs from their list.
+/// Polls the members, and returns `doctor`'s advice about the shop's DNS names: settings that
+/// differ from the shop's address, and a `www.` name that resolves to the shop but is not in its
+/// list. Returns nothing if this node does not use ACME.
 pub async fn advice(site: &Site, node: &Node) -> Vec<String> {
     let Ok(Some(names)) = node.read(|rows| site.names(rows)) else { return Vec::new() };
     let Some(address) = names.address().map(|it| it.name.as_str()) else { return Vec::new() };

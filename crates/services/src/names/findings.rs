@@ -20,7 +20,8 @@ pub struct Findings {
 impl Findings {
     /// Turns the failed probes of the shop's DNS names into an alarm text and advice. A failure is
     /// only advice if the probing member `node` may just be unable to reach the shop from inside
-    /// its network.
+    /// its network. A name that does not resolve raises the alarm if it has a certificate, and is
+    /// ignored otherwise.
     pub(super) fn of(probes: &[NameProbe], names: &ShopNames, node: u64) -> Self {
         let sees_shop = names.reached.iter().any(|it| it.node == node)
             || probes.iter().flat_map(|it| &it.addresses).any(|it| it.best() == Reply::Shop);

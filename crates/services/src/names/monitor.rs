@@ -69,7 +69,9 @@ async fn member_addresses(node: &Node) -> Vec<IpAddr> {
 }
 
 /// Stores the cluster's initial list of the shop's DNS names from this node's settings, unless
-/// there is a list or the settings have no name. Returns whether the list exists afterwards.
+/// there is a list or the settings have no name. Also includes the `www.` name if that resolves to
+/// the same hosts. Waits for this node to apply the change, and returns whether the list exists
+/// afterwards.
 pub async fn create_list(site: &Site, node: &Node) -> bool {
     if node.read(|rows| rows.get::<ShopNames>(())).is_ok_and(|it| it.is_some()) {
         return true;

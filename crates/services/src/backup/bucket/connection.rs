@@ -25,7 +25,9 @@ pub(crate) struct BucketLogin {
 }
 
 impl BucketLogin {
-    /// Checks the settings, and returns the bucket that they name.
+    /// Returns a client for the bucket that these settings name, without contacting it. Fails if
+    /// the URL, key id or secret key is missing, or the URL or secret key is malformed. An empty
+    /// region means the default one.
     pub(crate) fn bucket(&self) -> Result<Bucket, Invalid> {
         let Self { url, region, key_id, secret } = self;
         let required = [("/bucket_url", url), ("/key_id", key_id), ("/secret_key", secret)];
@@ -47,6 +49,7 @@ impl BucketLogin {
 
 impl Bucket {
     /// Uploads, lists and deletes a small file, which needs the same permissions as backups do.
+    /// Retries no request, and fails if the whole test takes longer than `TEST_TIME`.
     pub(crate) async fn test(&self) -> Result<(), TestFailure> {
         // Somebody is waiting, so a failed request is not retried.
         let (s3, folder, credentials) =

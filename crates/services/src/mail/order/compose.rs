@@ -147,7 +147,9 @@ fn is_won(order: &Order) -> bool {
 }
 
 /// Writes the mail about a new unpaid order or reservation, which shops that accept bank transfers
-/// send. Returns `None` if the order no longer waits for payment.
+/// send, and returns its subject. A reservation's buyer is only asked to complete the order; a
+/// binding order is confirmed with a request for payment and the legal texts. Returns `None` if the
+/// order no longer waits for payment.
 fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let order = &facts.order;
     if order.awaits_commitment() {
@@ -162,7 +164,9 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
 }
 
 /// Writes the mail about a transfer that has not paid the order, because it is too small or the
-/// address is missing. Returns `None` if the mail is out of date.
+/// address is missing, and returns its subject. If the transfer made a reservation binding, the
+/// mail also confirms the order. Returns `None` if the transfer was reversed, or the order no
+/// longer waits for payment.
 fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     // If staff have reversed the transfer meanwhile, the mail about the reversal replaces this one.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
@@ -370,7 +374,8 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(subject)
 }
 
-/// Returns how many units of an order line go into the parcel.
+/// Returns how many units of an order line go into the parcel: its remaining units, or 0 if the
+/// line needs no shipping.
 const fn in_parcel(line: &Line) -> u32 {
     if line.extra.no_shipping { 0 } else { line.units_left() }
 }

@@ -34,8 +34,8 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
     }
 }
 
-/// Writes the mail about the withdrawal that staff rejected at time `at`. Returns `None` if a later
-/// withdrawal has replaced it.
+/// Writes the mail about the withdrawal that staff rejected at time `at`, with their reason.
+/// Returns `None` if a later withdrawal has replaced it, or the verdict has no reason.
 pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()> {
     let mut statements = order.extra.withdrawals.iter();
     let statement = statements.rfind(|it| it.verdict.as_ref().is_some_and(|it| it.at == at))?;
