@@ -22,7 +22,8 @@ pub const KEY_FILE_VARIABLE: &str = "FIRSTCOME_MASTER_KEY_FILE";
 /// Environment variable with the master key itself.
 pub(crate) const KEY_VARIABLE: &str = "FIRSTCOME_MASTER_KEY";
 
-/// Reads a key file. The error names the file and says what to do.
+/// Reads a master key file, and refuses one that other users can read. The error names the file and
+/// says what to do.
 pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
         let (advice_on_owner, file) = (advice_on_owner(file, &error), file.display());
@@ -174,7 +175,7 @@ pub fn fresh_user() -> UserId {
     UserId::new(uuid::Uuid::now_v7().as_u128())
 }
 
-/// Parses a role name.
+/// Parses `customer`, `support`, `operator` or `admin`, ignoring case and surrounding spaces.
 pub fn parse_role(text: &str) -> Result<Role, String> {
     match text.trim().to_ascii_lowercase().as_str() {
         "customer" => Ok(Role::Customer),

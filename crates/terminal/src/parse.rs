@@ -53,7 +53,8 @@ pub fn flag(text: &str) -> Result<bool, FlagError> {
     flag::read(text)
 }
 
-/// Cleans up a pasted id, and checks that it is safe as a segment of a URL path.
+/// Cleans up a pasted id. Refuses it if it is empty or has anything but ASCII letters, digits, `_`
+/// and `-`, so that it is safe as a segment of a URL path.
 pub fn id(text: &str) -> Result<String, &'static str> {
     let id = code::id(text).into_owned();
     let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));

@@ -17,7 +17,8 @@ pub fn format(ms: i64) -> String {
     rfc3339::format(Millis::new(ms))
 }
 
-/// Parses RFC 3339, from 1970 to 9999; a fraction below a millisecond is cut off.
+/// Parses an RFC 3339 time into milliseconds since 1970, cutting off any smaller fraction. Returns
+/// `None` for other text, or a year outside 1970 to 9999.
 pub fn parse(text: &str) -> Option<i64> {
     rfc3339::parse(text).map(Millis::get)
 }

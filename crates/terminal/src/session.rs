@@ -78,7 +78,8 @@ pub struct StoredSession {
 
 impl StoredSession {
     /// Returns whether the session's tokens may be sent to this URL without first verifying that it
-    /// belongs to the same cluster.
+    /// belongs to the same cluster. That holds for the URLs that the login named, and for the URL
+    /// already verified (`proven`).
     pub fn trusts(&self, url: &str) -> bool {
         let mut known = [&self.url].into_iter().chain(&self.session.other_urls).chain(&self.proven);
         known.any(|known| known == url)
@@ -99,7 +100,8 @@ pub struct Reservation(NamedTempFile);
 pub struct SessionFile(PathBuf);
 
 impl SessionFile {
-    /// Locates the current user's session file from the environment.
+    /// Locates the current user's session file from the environment. Fails if the environment names
+    /// neither the file, nor an absolute `XDG_STATE_HOME`, nor `HOME`. The file need not exist.
     pub fn locate() -> Result<Self, ExitError> {
         let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         if let Some(path) = variable(FILE_VARIABLE) {
@@ -177,7 +179,7 @@ impl SessionFile {
 
     /// Reserves disk space for the next version of the session file, by filling a temporary file
     /// beside it. Call it before a refresh: if the new refresh token could not be saved, the
-    /// session would be lost.
+    /// session would be lost. Creates the file's directory if it is missing.
     pub fn reserve(&self) -> anyhow::Result<Reservation> {
         let directory = self.0.parent().filter(|path| !path.as_os_str().is_empty());
         let directory = directory.unwrap_or_else(|| Path::new("."));

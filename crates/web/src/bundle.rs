@@ -5,7 +5,7 @@
 //! string may span lines.
 
 /// Joins JavaScript modules, given as `(file name, source)`, into one script. Each may import those
-/// before it.
+/// before it. Indentation, blank lines and comment lines are dropped.
 pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let mut lines = vec!["const modules = {};".to_owned()];
     for (name, text) in modules {

@@ -36,7 +36,9 @@ pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
         && units_of(order).iter().any(|it| *it > 0)
 }
 
-/// Returns the line that a statement of withdrawal names.
+/// Returns the order line that an item of a buyer's withdrawal refers to, matched by sale, or by
+/// product if it has no sale. Searches `lines` and then `paid_lines`, and returns `None` if neither
+/// has it.
 pub(super) fn line_of<'o>(order: &'o OrderBody, named: &WithdrawnLine) -> Option<&'o LineBody> {
     let mut lines = order.lines.iter().chain(&order.paid_lines);
     lines.find(|it| {

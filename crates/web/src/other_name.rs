@@ -11,8 +11,9 @@ use http::{Method, Request, StatusCode};
 
 use crate::cookies::browser_tokens;
 
-/// Redirects a request from a secondary DNS name to the shop's primary one. Returns `None` if it
-/// should be served here.
+/// Returns an uncached 308 redirect from a secondary DNS name to the same path under the shop's
+/// primary name. Returns `None` if the request's host is no secondary name, or if a redirect would
+/// interrupt a form, a script, a payment or a signed-in buyer's order.
 pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Response> {
     let shop = host.redirect_from(request.headers().get(HOST)?.to_str().ok()?)?;
     let rest = request.uri().path_and_query()?.as_str();

@@ -16,7 +16,7 @@ fn uploaded_id(url: &str) -> Option<ImageId> {
 
 /// Finds the option, such as the colour, for which variants with the same value have the same
 /// pictures. Ignores variants without pictures. If several options qualify, returns the one with
-/// the fewest values.
+/// the fewest values. Returns `None` if no option qualifies, or no variant has pictures.
 pub(super) fn option<'a>(
     variants: impl Iterator<Item = (&'a Options, &'a [ProductImageBody])>,
 ) -> Option<&'a str> {

@@ -89,7 +89,8 @@ impl Endpoint {
     }
 
     /// Returns a client that uses the stored session of `firstcome login`; `None` if no session
-    /// fits the URL.
+    /// fits the URL. If there are logins but none named the URL, blocks while it asks the nodes
+    /// which session belongs to their cluster.
     pub fn session_client(&self) -> anyhow::Result<Option<Client>> {
         let client = self.client()?;
         // Without a place for sessions there is none.
@@ -128,7 +129,8 @@ impl Endpoint {
     }
 
     /// Returns the node URLs: from `--url`, or else from the last login, or else the default. In a
-    /// development node's directory, the last login is ignored.
+    /// development node's directory, the last login is ignored. The first use of the last login's
+    /// URLs is noted to the user. Fails if a `--url` is invalid.
     fn urls(&self) -> Result<Vec<String>, ExitError> {
         if self.url.is_empty() {
             static NAMED: Once = Once::new();

@@ -8,7 +8,8 @@ use crate::exit::Exit;
 use crate::output::{self, Format};
 
 /// Sends a request, prints the response and returns the exit code. The output is JSON with
-/// `--json`, ids with `--quiet` if the response has them, and otherwise the text from `human`.
+/// `--json`, ids with `--quiet` if the response has them, and otherwise the text from `human`. A
+/// refusal is an error, except with `--json`, where it is printed and sets the exit code.
 pub async fn show<T: DeserializeOwned>(
     client: &Client,
     request: impl Into<Call>,

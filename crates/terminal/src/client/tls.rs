@@ -35,7 +35,8 @@ impl ClientTls {
         Self { ca: Some(ca), ..Self::default() }
     }
 
-    /// Returns a copy with absolute paths, to be stored in the session file.
+    /// Returns a copy with absolute paths, to be stored in the session file. Leaves out the
+    /// `further` authorities and any path that is not UTF-8.
     pub(super) fn to_remember(&self) -> Self {
         let absolute = |path: &Option<PathBuf>| {
             std::path::absolute(path.as_ref()?).ok().filter(|path| path.to_str().is_some())

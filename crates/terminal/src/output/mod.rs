@@ -96,7 +96,8 @@ fn bytes(bytes: &[u8]) {
     }
 }
 
-/// Writes a line to stdout.
+/// Writes a line to stdout, with control characters escaped. Exits the process if the reader is
+/// gone.
 pub fn line(text: &str) {
     write(&format!("{text}\n"));
 }
@@ -107,7 +108,7 @@ pub fn json(value: &Value) {
     line(&if pretty { format!("{value:#}") } else { value.to_string() });
 }
 
-/// Writes a line to stderr; ignores errors.
+/// Writes a line to stderr, with control characters escaped; ignores errors.
 pub fn note(text: &str) {
     drop(writeln!(io::stderr().lock(), "{}", escape(text)));
 }
@@ -151,7 +152,8 @@ pub fn confirm(question: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Prints `question` on stderr, and returns the next line of stdin, trimmed.
+/// Prints `question` on stderr, and returns the next line of stdin, trimmed. The answer is empty if
+/// stdin has ended.
 pub fn ask(question: &str) -> io::Result<String> {
     let mut err = io::stderr().lock();
     err.write_all(escape(question).as_bytes())?;
@@ -228,7 +230,8 @@ pub fn labeled(label: &str, texts: &[String]) -> String {
     texts.iter().flat_map(|text| [label, ": ", text, "\n"]).collect()
 }
 
-/// Returns the id of an object, or those of a list, one a line; `None` for anything without ids.
+/// Returns the `id` of an object, or of each item in its `data` list, one per line. Returns `None`
+/// if the object, or any item of the list, has no id.
 pub fn ids(value: &Value) -> Option<String> {
     let id = |object: &Value| Some(format!("{}\n", object.get("id")?.as_str()?));
     match value.get("data") {
@@ -250,7 +253,8 @@ pub fn object(value: &Value) -> String {
     lines.into_iter().map(line).collect()
 }
 
-/// Like [`object`], but with the list in the field `name` as a table at the end.
+/// Like [`object`], but with the list in the field `name` as a table at the end. There is no table
+/// if the list is missing, empty or not a list of `T`.
 pub fn object_with_table<'a, T: Deserialize<'a>>(
     value: &'a Value,
     name: &str,

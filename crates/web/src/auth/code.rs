@@ -83,7 +83,8 @@ pub(crate) fn reopened(v: &Visit) -> Page {
 }
 
 /// Renders the form for entering a sign-in code. `note` says where the code was sent; without it,
-/// the form also asks for the e-mail address.
+/// the form also asks for the e-mail address. If the address is known, a button requests another
+/// code. Also sets the test cookie that detects blocked cookies.
 fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
     cookie_check::probe(v);
     let (next, email) = (v.next(), v.form_value("email"));

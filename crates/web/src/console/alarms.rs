@@ -10,7 +10,9 @@ use crate::visit::Visit;
 /// How many alarms the banner names. The cluster page lists all.
 const SHOWN_MAX: usize = 3;
 
-/// Puts the banner above a page of the console, if the visitor is an admin and an alarm is raised.
+/// Puts a banner with the first `SHOWN_MAX` raised alarms above a console page. Returns `page`
+/// unchanged if it is not HTML, the visitor is not an admin, no alarm is raised, or the alarms
+/// cannot be read.
 pub(crate) async fn with_alarms(v: &Visit, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
     // A failure to read the alarms must not cost the visitor the page that they asked for.

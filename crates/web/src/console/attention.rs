@@ -23,7 +23,8 @@ pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders an alert for each reason why an order needs staff attention. Adds buttons to decide a
-/// withdrawal, and to acknowledge `label_outdated` and `called_off`.
+/// withdrawal, and to acknowledge `label_outdated` and `called_off`. For a withdrawal that awaits a
+/// decision, also shows the dates of the withdrawal period.
 pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     let decide = |verdict: &str| {
         action::button_with(

@@ -55,8 +55,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "cluster"), &body))
 }
 
-/// Renders a table of the invitations that have not expired. Renders nothing if there are none, or
-/// they cannot be listed.
+/// Fetches the unexpired invitations for hosts to join the cluster, and renders them as a table
+/// with the command that revokes one. Renders nothing if there are none, or they cannot be listed.
 async fn invitations(v: &Visit) -> Markup {
     let listed = if v.offers(op::list_invitations::OPERATION) {
         v.send(op::list_invitations().local()).await.ok()

@@ -54,7 +54,8 @@ pub(super) fn option(product: &ProductBody) -> Option<&str> {
     pictured.or_else(|| names().find(|name| !is_size(name)).map(String::as_str))
 }
 
-/// Groups a product's variants by colour.
+/// Groups a product's variants by colour. Leaves out variants without a colour, so the list is
+/// empty if the product has no colour option.
 fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
     let Some(option) = option(product) else { return Vec::new() };
     let mut colours: Vec<Colour<'_>> = Vec::new();
@@ -86,7 +87,8 @@ pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
 
 /// Reads the submitted form, and returns the picture lists to update. If a colour's field is
 /// unchanged, only its variants without pictures are updated, so individually set pictures are
-/// kept. A product without a picture also gets the first one submitted.
+/// kept. A product without a picture also gets the first one submitted. A colour whose field is
+/// missing is skipped; an invalid field is skipped and added to `errors`.
 pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Changes {
     let (mut changes, mut cover) = (Changes::new(), None);
     for colour in colours(product) {
@@ -116,7 +118,8 @@ pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> 
     changes
 }
 
-/// Stores the new picture list of each changed product or variant.
+/// Stores the new picture list of each changed product or variant, pausing before each and retrying
+/// while it is rate limited. Stops at the first failure, and keeps the lists already stored.
 pub(super) async fn save(v: &Visit, changes: &Changes) -> Result<(), PageError> {
     for (id, images) in changes {
         paced::pause().await;
@@ -158,7 +161,8 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
     }
 }
 
-/// Validates and saves the submitted pictures of each colour.
+/// Validates and saves the submitted pictures of each colour. Saves nothing if any field is
+/// invalid.
 async fn submit(v: &Visit, product: &ProductBody) -> Result<(), PageError> {
     let mut errors = Errors::default();
     let changes = entered(v, product, &mut errors);

@@ -86,7 +86,8 @@ fn transactions_form(v: &Visit) -> Markup {
     export_form("transactions", &fields, &text!(v, "console-export-download"))
 }
 
-/// Renders the button that downloads a sale's guest list, if that export is available.
+/// Renders the button that downloads a sale's guest list. Renders nothing if the feature level
+/// lacks that export, or the visitor's role may not use it.
 pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
     let label = text!(v, "console-export-door-list");
     let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };

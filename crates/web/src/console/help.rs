@@ -5,7 +5,8 @@ use maud::{Markup, html};
 
 use crate::visit::Visit;
 
-/// Renders the link to the page of the manual that explains the console page being shown.
+/// Renders the link to the page of the manual that explains the console page being shown. The link
+/// opens a new tab, and leads to the manual's index if no page fits.
 pub(super) fn help_link(v: &Visit) -> Markup {
     let parts: Vec<_> = v.path().split('/').skip(2).collect();
     let page = match parts[..] {

@@ -57,7 +57,9 @@ pub(super) async fn page(
 }
 
 /// Returns the recipient groups to choose from, each as its form value, audience and label with a
-/// head count.
+/// head count. Buyers, the waiting line and both together are always listed. People affected by
+/// calling off the sale come first, but only if there are any and the feature level supports that
+/// group.
 fn audiences(v: &Visit, people: &AudienceBody) -> Vec<(&'static str, MessageAudience, String)> {
     let AudienceBody { buyers, line, called_off, .. } = *people;
     let called_off = (called_off > 0 && v.shop.level.has(Feature::LinesApart)).then(|| {

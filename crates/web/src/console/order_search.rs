@@ -36,6 +36,7 @@ pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>
 }
 
 /// Renders how far back an order search has looked, and a link that continues it with older orders.
+/// The link is left out once no older orders remain.
 pub(super) fn reach(v: &Visit, search: &OrderSearchBody) -> Markup {
     html! {
         @if let Some(at) = &search.searched_back_to {

@@ -83,7 +83,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::private(title, body))
 }
 
-/// Renders the packing slip of one order.
+/// Renders the packing slip of one order: recipient, sender and items, without prices. Leaves out
+/// lines that need no shipping or have no units left.
 fn slip(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
     let lines = order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
     let rows =

@@ -65,7 +65,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// Validates the submitted counts of returned units, and shows the refund for confirmation. Once
 /// confirmed, records the return, which refunds the units, restocks the good ones and scraps the
-/// damaged ones.
+/// damaged ones. Refuses a form without any units, or with more than a line has coming back.
+/// Recording fails if the order has changed since the form was rendered.
 async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (mut good, mut damaged, mut errors) = (Vec::new(), Vec::new(), Errors::default());
     for (at, line) in order.lines.iter().enumerate() {

@@ -16,7 +16,9 @@ use crate::words::word;
 
 /// Returns the console actions for recording a transfer or a late payment for this order, or
 /// waiving what is missing, as suffixes of the order's path. There are none for an external or free
-/// order, or for a paid one for which no transfer is expected or recorded.
+/// order, or for a paid one for which no transfer is expected or recorded. If the feature level has
+/// no transfer records, the only action is a late payment, and an order that awaits payment has
+/// none.
 pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
     let is_expected = order.transfer_asked
         || v.shop.details.payment_instructions.is_some()

@@ -44,7 +44,8 @@ pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
     }
 }
 
-/// Renders the delivery time, and links to the terms.
+/// Renders the order's delivery time, and links to the shop's terms and return policy if it has
+/// them.
 pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Markup {
     let links: Vec<_> =
         ["terms", "returns"].into_iter().filter_map(|it| legal::link(v, it)).collect();

@@ -73,7 +73,8 @@ pub(super) fn unfolded(
 }
 
 impl Action {
-    /// Checks whether the action's operation and all its required fields are available.
+    /// Checks whether the visitor's role may use the action's operation, and the cluster's feature
+    /// level supports the operation and all its required fields.
     fn is_offered(&self, v: &Visit) -> bool {
         let has = |field: &Field| v.shop.offers_field(self.operation, field.0);
         v.offers(self.operation) && self.required.iter().all(has)
@@ -136,7 +137,8 @@ pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page,
 }
 
 /// Builds the page which says that the order changed while the form of the action at `path` was
-/// open. It repeats the form with the entered values and the order's current version.
+/// open. It repeats the form with the entered values and the order's current version. Fails with
+/// `NotFound` if `path` names no action.
 pub(super) async fn after_conflict(v: &Visit, path: &str) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
     conflict::page(v, &action.label, |order| action.as_typed(v, path, &conflict::seen(order))).await

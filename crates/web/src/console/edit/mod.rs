@@ -201,7 +201,7 @@ impl Edit {
     }
 
     /// Renders the fields that somebody else has changed since the form was rendered, with their
-    /// current values.
+    /// current values. Renders nothing if there are none.
     fn changes_by_others(&self, v: &Visit) -> Markup {
         let changed = self
             .offered

@@ -63,7 +63,8 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
-    /// Renders the whole "New drop" form, with `key` as its idempotency key.
+    /// Renders the whole "New drop" form, with `key` as its idempotency key. For a new product, a
+    /// notice comes first if the shop has no time zone or no currency.
     fn render(&self, key: &str) -> Markup {
         let (v, shop) = (self.v, &self.v.shop.details);
         let (action, next) = self.product.map_or_else(
@@ -149,8 +150,10 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the inputs for the sale's units: a single count, one per variant, or a grid of new
-    /// variants.
+    /// Renders the inputs for the sale's units. A new product gets a grid of new variants and a
+    /// single count. An existing product gets the grid if that was submitted, or if it is still
+    /// unused and has no variants. Otherwise it gets a single count, or one for each variant with
+    /// the colours' picture fields.
     fn units(&self) -> Markup {
         let v = self.v;
         let plain = |label: String| {
@@ -199,7 +202,9 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the fields for how buyers are admitted, and the sale's advanced settings.
+    /// Renders the fields for how buyers are admitted, and the sale's advanced settings. Adds a
+    /// warning if the shop's default time to pay is too short for the bank transfers that it
+    /// accepts.
     fn admission(&self) -> Markup {
         let v = self.v;
         html! {

@@ -79,7 +79,8 @@ fn is_column_used(v: &Visit, column: usize) -> bool {
         || (0..VARIANTS_MAX).any(|row| is_filled(v, &units_field(row, column)))
 }
 
-/// Renders the grid of sizes and colours. `value` gives the text of each field by its name.
+/// Renders the grid of sizes and colours. `value` gives the text of each field by its name. Adds a
+/// picture field for each colour if the feature level supports variant pictures.
 pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
     let rows = (ROWS..VARIANTS_MAX).rfind(|row| is_row_used(v, *row)).map_or(ROWS, |last| last + 1);
     // The style sheet never hides a column that was sent with something in it.
@@ -135,7 +136,8 @@ fn picture_field(v: &Visit, column: usize) -> Markup {
 }
 
 /// Reads the variants to create from the submitted grid, colour by colour. `None` if the grid is
-/// empty.
+/// empty. An empty cell creates no variant, but every size and colour needs a filled cell. Invalid
+/// input is added to `errors` and still yields cells, so check `errors` before using them.
 pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
     let rows: Vec<_> = (0..VARIANTS_MAX).filter(|row| is_row_used(v, *row)).collect();
     let mut columns: Vec<_> = (0..COLUMNS).filter(|at| is_column_used(v, *at)).collect();
@@ -187,7 +189,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
 }
 
 /// Reads and validates one axis of the submitted grid, sizes or colours. Returns the option name
-/// and value for each index in `used`, or empty options if `is_option` is false.
+/// and value for each index in `used`, or empty options if `is_option` is false. Invalid names and
+/// invalid or repeated values are added to `errors`.
 fn axis(
     v: &Visit,
     (option, prefix): (Field, &str),

@@ -165,7 +165,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
 
 /// Creates a variant of `product` with stock and pictures for each cell, and returns their ids with
 /// the cells' units. Unless this form created the product (`is_new`), an existing variant with the
-/// same options is reused, and keeps its own stock and pictures.
+/// same options is reused, and keeps its own stock and pictures. Pauses before each request to stay
+/// within the rate limit. A failure leaves the variants already created.
 async fn create_variants(
     v: &Visit,
     product: &ProductBody,
@@ -195,7 +196,7 @@ async fn create_variants(
 
 /// Updates the product, which must still have `version`: sets its draft flag if `draft` is given,
 /// and turns `sale_only` on if that is true, but never off. Sends no request if nothing would
-/// change.
+/// change. Retries while it is rate limited.
 async fn set_flags(
     v: &Visit,
     product: &ProductBody,

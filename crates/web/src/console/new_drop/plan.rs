@@ -135,7 +135,8 @@ impl Plan {
     }
 
     /// Builds the JSON body that creates the sale. `variants` are product ids with their units, and
-    /// are ignored if the plan has a plain number of units.
+    /// are ignored if the plan has a plain number of units. The body allows an opening time in the
+    /// past.
     pub(super) fn sale(&self, product_id: &str, variants: Vec<(String, u64)>) -> Value {
         let units = if let Units::Plain(units) = self.units { Some(units) } else { None };
         let variants =
@@ -167,14 +168,15 @@ impl Plan {
 }
 
 /// Returns whether a product can be a draft without hiding another sale or a waitlist from its
-/// buyers.
+/// buyers. That is so if it already is a draft, or if it has no sales and nobody is waiting for it.
 pub(super) fn can_hide(product: &ProductBody) -> bool {
     let has_sales = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
     product.draft || (!has_sales && stock::total(product).waiting == 0)
 }
 
 /// Reads the new product and the sale's units from the submitted form. Invalid fields go to
-/// `errors`.
+/// `errors`. The form must give either a grid or a single count, not both. The product is always a
+/// draft; without pictures of its own, it gets the first picture of its variants.
 fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, Units) {
     let name = errors.check("name", clean(v, v.form_value("name"), NAME_CHARS_MAX, false));
     let description = v.optional_form_value("description").and_then(|text| {
@@ -215,7 +217,7 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
 ///
 /// Available stock is normally left to the API to check, because a resubmitted form would find its
 /// units gone. If the form also `hides` the product, stock is checked here: hiding happens first,
-/// and a refusal would not undo it.
+/// and a refusal would not undo it. Invalid fields go to `errors`.
 fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Errors) -> Units {
     if grid::is_sent(v) {
         let cells = grid::entered(v, errors);
@@ -234,7 +236,8 @@ fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Er
 }
 
 /// Reads the sale's price from the form. Returns `None` if it is empty or invalid, or if the
-/// product and all its variants already have that price.
+/// product and all its variants already have that price. An invalid price is also added to
+/// `errors`.
 fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<MoneyBody> {
     let typed = v.optional_form_value("price")?;
     let price = errors.check("price", decimal::price(v, &typed, Some(&product.price.currency)))?;
@@ -244,7 +247,8 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
 
 /// Reads the sale's opening and optional closing time from the form, recording invalid ones in
 /// `errors`. The opening may be at most `ago_max_ms` in the past, and defaults to when the form was
-/// rendered.
+/// rendered. It may be at most `OPENS_AHEAD_MAX_MS` ahead. The closing must be after both the
+/// opening and `now`.
 fn window(
     v: &Visit,
     now: Millis,

@@ -15,8 +15,8 @@ fn available(variant: &ProductVariantBody) -> u64 {
     variant.stock.numbers.unwrap_or_default().available
 }
 
-/// Renders a grid with a units input for each offered variant, prefilled with the submitted value
-/// or else its available stock.
+/// Renders a grid with a units input for each variant that is not discontinued, prefilled with the
+/// submitted value or else its available stock.
 pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
     let has_two = product.variants.iter().all(|it| it.options.len() > 1);
     let across = colours::option(product).filter(|_| has_two);

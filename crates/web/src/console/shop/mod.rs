@@ -127,7 +127,9 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Returns the names of the fields that staff have changed, and the request that changes them.
+/// Reads the submitted shop profile, and returns the names of the changed fields with the JSON body
+/// that updates them. A field counts as changed only if it differs both from what the form showed
+/// and from the stored value. Fails if any field is invalid.
 fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), PageError> {
     let (current, mut errors) = (json!(shop), Errors::default());
     let (mut changed, mut body) = (Vec::new(), Value::Object(Map::new()));

@@ -39,7 +39,8 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
 /// Orders the cart's contents, as a reservation if the feature level allows, and returns the
 /// order's id. Fails if the items, quantities or subtotal differ from what the page showed. If the
 /// buyer has only edited quantities in the form, saves them and then fails, so that the buyer sees
-/// the new total.
+/// the new total. Placing the order empties the cart, and resubmitting the form returns the same
+/// order.
 async fn order(v: &Visit) -> Result<String, PageError> {
     let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };

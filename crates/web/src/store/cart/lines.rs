@@ -28,6 +28,7 @@ pub(super) fn shown(items: &[WishBody]) -> String {
 }
 
 /// Reads the items of the submitted cart form, each with its displayed and its entered quantity.
+/// Fails if an entered quantity is invalid.
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
         // A page of an earlier release has the unit price between the id and the quantity.
@@ -41,7 +42,7 @@ pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
 }
 
 /// Updates each cart item whose entered quantity differs from the displayed one. A quantity of 0
-/// removes the item.
+/// removes the item. Stops at the first failure, and keeps the changes already made.
 pub(super) async fn save(v: &Visit, lines: &[Line<'_>]) -> Result<(), PageError> {
     for line in lines.iter().filter(|it| it.typed != it.shown) {
         set(v, line.target, line.typed).await?;
@@ -49,8 +50,9 @@ pub(super) async fn save(v: &Visit, lines: &[Line<'_>]) -> Result<(), PageError>
     Ok(())
 }
 
-/// Parses the quantity in a form field, or returns `otherwise` if the form has no such field. An
-/// empty or invalid value is an error.
+/// Parses the quantity in a form field, or returns `otherwise` if the form has no such field.
+/// Fails, and marks the field as invalid on the page, unless the value is a count from 0 to
+/// `LINE_QUANTITY_MAX`.
 pub(super) fn typed(v: &Visit, field: &str, otherwise: u32) -> Result<u32, PageError> {
     let Some(text) = v.form().get(field) else { return Ok(otherwise) };
     form::count(v, text, 0..=LINE_QUANTITY_MAX).map_err(|why| {
