@@ -15,7 +15,7 @@ const OWN_WRITE_WAIT: Duration = Duration::from_secs(1);
 impl App {
     /// Waits until this node's state includes every write committed before the current request
     /// began, and the request's own writes. All API calls made to render one web page count as one
-    /// request.
+    /// request. Fails if the cluster cannot confirm that, for example without a quorum.
     pub(crate) async fn linearize(&self) -> Result<(), Failure> {
         if let Some(scope) = ReadScope::current()
             && self.node.is_current_since(scope.since)
@@ -27,7 +27,8 @@ impl App {
     }
 
     /// Proposes a command to the cluster and returns the reply. Records the write in the current
-    /// read scope, so that later reads for the same web page see it.
+    /// read scope, so that later reads for the same web page see it. A command that the rules
+    /// refuse still returns `Ok`, with the refusal in the reply.
     pub(crate) async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
         let reply = self.node.propose(command).await;
         ReadScope::note_write(reply.as_ref().ok().map(|reply| reply.decided.revision));

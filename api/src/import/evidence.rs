@@ -22,8 +22,8 @@ fn is_order_export(table: &Table) -> bool {
     table.header.unread().any(|it| ["order_total", "placed_at", "entered_at"].contains(&it.1))
 }
 
-/// Returns whether the file began as one of our exports, so that every line in it is about an order
-/// of this shop.
+/// Checks by its column titles whether the file began as this shop's order or parcel export, so
+/// that every line in it is about an order of this shop.
 pub(super) fn is_our_export(table: &Table) -> bool {
     let has = |title| table.header.unread().any(|it| it.1 == title);
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
@@ -50,7 +50,9 @@ pub(super) struct StatusColumns {
 }
 
 impl StatusColumns {
-    /// Finds the courier's status columns by their titles.
+    /// Finds by their titles the columns that can mark a shipping label as voided or as a return:
+    /// those with a status word, and yes/no columns. Considers only columns that the import does
+    /// not otherwise read, and skips the status and refund columns of this shop's order export.
     pub(super) fn of(table: &Table) -> Self {
         let has = |title: &str, words: &str| {
             words.split_whitespace().any(|it| title.to_lowercase().contains(it))
@@ -79,7 +81,9 @@ impl StatusColumns {
     }
 }
 
-/// Checks whether a short cell or column title says that a label was voided or is for a return.
+/// Checks whether a cell or column title of at most three words says that a shipping label was
+/// voided or is for a return. A text that begins with a negation, such as `not voided`, does not
+/// count.
 fn says_no_parcel(text: &str) -> bool {
     let text = text.to_lowercase();
     let words: Vec<_> =

@@ -70,7 +70,10 @@ impl Step for Shipment {
     }
 }
 
-/// Imports an uploaded file of tracking numbers, which ships orders or corrects their shipments.
+/// Imports an uploaded file of tracking numbers, which ships orders or corrects their shipments,
+/// and responds with a report. Skips voided and return labels, and other shops' parcels in a
+/// courier's file that also has ours. If any remaining line is invalid, refuses the whole file and
+/// changes nothing. A dry run only reports.
 pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
     let checked = step::check(&call, move |rows| {

@@ -247,8 +247,9 @@ impl Budgets {
         registry.register("budget_refusals", help, refusals);
     }
 
-    /// Reserves memory for a request body of up to `bytes`, and fails with 503 if none becomes free within a
-    /// second. A small body needs no reservation.
+    /// Reserves memory for a request body of up to `bytes`, and fails with `overloaded` if none
+    /// becomes free within a second. Returns `None` at once for a small body, which needs no
+    /// reservation.
     pub(crate) async fn room(&self, bytes: usize, holder: Holder) -> Result<Permit, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);
@@ -286,7 +287,8 @@ impl Budgets {
         Some(Bytes::from_owner(BufferedBody { body: read()?, _room: room }))
     }
 
-    /// Waits for a permit to propose a chunk of a picture.
+    /// Waits, without a timeout, for one of the permits that limit how many picture chunks are
+    /// proposed to the cluster at once.
     pub(crate) async fn propose_chunk(&self) -> Option<SemaphorePermit<'_>> {
         self.chunks_proposed.acquire().await.ok()
     }

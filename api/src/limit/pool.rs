@@ -37,7 +37,8 @@ impl Shares {
         Self { size, by_client: Arc::default() }
     }
 
-    /// Acquires `units` from the client's own semaphore, waiting behind its earlier requests.
+    /// Acquires `units` from the client's own semaphore, waiting behind its earlier requests. Has
+    /// no timeout. Dropping the result gives the units back.
     pub(super) async fn take(&self, client: Client, units: u32) -> Share {
         let semaphore = {
             let mut all = self.by_client.lock();
@@ -106,7 +107,8 @@ impl Pool {
         tokio::time::timeout(wait, self.acquire(client, units)).await.ok()?
     }
 
-    /// Takes units for a client without waiting. Returns `None` if they are not available.
+    /// Leases `units` of the pool without waiting. Returns `None` if too few are free, or if at
+    /// least a quarter of the pool is in use and `client` has too little left of its own share.
     pub(super) fn try_take(&self, client: Option<Client>, units: u32) -> Option<Lease> {
         // Unconstrained, because tokio would otherwise refuse a task that has run for long.
         tokio::task::unconstrained(self.acquire(client, units)).now_or_never()?

@@ -217,6 +217,7 @@ impl Limit {
     }
 
     /// Creates a rate limit per address, plus one that is `factor` times as high per IPv6 /48.
+    /// Returns `None` if `rate` has a period of zero, or `name` is not valid in a header.
     pub(super) fn by_address(name: &'static str, rate: Rate, factor: u32) -> Option<Self> {
         let of_network = Self::new(name, rate.times(factor), CLIENTS_MAX).map(Box::new);
         Some(Self { of_network, ..Self::new(name, rate, CLIENTS_MAX)? })

@@ -189,7 +189,8 @@ impl Schemas {
         }
     }
 
-    /// Returns all schemas by name, together with `more`, which have no Rust type.
+    /// Returns all schemas by name, together with `more`, which have no Rust type. A schema in
+    /// `more` replaces one of the same name.
     pub(super) fn with<'n>(
         mut self,
         more: impl IntoIterator<Item = (&'n str, Value)>,

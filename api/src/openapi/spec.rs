@@ -188,8 +188,9 @@ impl Spec {
     pub(crate) const POST: Self =
         Self { key: KeyRule::Accepted, reads: Reads::None, status: 201, ..Self::GET };
 
-    /// Builds the default route spec for an operation's HTTP method. PATCH and DELETE require
-    /// `If-Match`.
+    /// Builds the default route spec for an operation's HTTP method. PUT, PATCH and DELETE use
+    /// `KeyRule::Lenient` for idempotency keys, PATCH and DELETE require `If-Match`, and DELETE
+    /// responds with 204.
     pub(crate) const fn of(operation: &'static Operation) -> Self {
         let write = Self { operation, key: KeyRule::Lenient, reads: Reads::None, ..Self::GET };
         match operation.verb {

@@ -14,7 +14,8 @@ use crate::server::startup_gate;
 
 /// Serves an external request, first throttling its client if that exceeds its fair share. Once an
 /// address is over its share, its signed-in users are judged by their own accounts. Probes, and
-/// addresses that are exempt or known to be shared, are never throttled.
+/// addresses that are exempt or known to be shared, are never throttled. Throttling only delays a
+/// request, and never refuses it. Also decides whether the request counts towards load shedding.
 pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Response {
     let counted = endpoints.app.as_deref().and_then(|app| {
         let peer = *request.extensions().get::<PeerAddress>()?;

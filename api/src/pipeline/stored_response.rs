@@ -39,7 +39,9 @@ struct StoredResponse {
 
 /// Returns the response that is stored under the client's key, or runs the handler and tries to
 /// store its response. Errors and oversized responses are not stored, and nothing is without a
-/// leader or `Feature::StoredResponses`. A retry then runs the handler again.
+/// leader or `Feature::StoredResponses`. A retry then runs the handler again. Concurrent requests
+/// with the same key wait for each other on this node. Fails with `idempotency_key_reused` if the
+/// stored response belongs to a different request.
 pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     call: Call,
     key: String,
@@ -72,6 +74,8 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
 }
 
 /// Computes the scope and fingerprint under which the response for this idempotency key is stored.
+/// The scope covers the caller, the route, the query and the key. Without a caller it covers the
+/// fingerprint instead, so that different anonymous requests cannot collide.
 fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
     let mut mac = call.fingerprint_key()?;
     let body = serde_json::from_slice(&call.body).unwrap_or_else(|_| {

@@ -127,8 +127,9 @@ fn link(pointer: &str, LinkBody { label, url }: LinkBody, fields: &mut Fields) -
     (label, url.unwrap_or_default())
 }
 
-/// Returns the canonical form of each language tag. Reports unknown or duplicate languages in
-/// `fields`.
+/// Returns the canonical form of each known language tag, and leaves out unknown ones. Reports an
+/// error in `fields` if a tag is unknown, or if two name the same language, even with different
+/// regions.
 fn languages(tags: &[String], fields: &mut Fields) -> Vec<String> {
     let known: Vec<_> = tags.iter().filter_map(|tag| Locale::from_tag(blank::trim(tag))).collect();
     let count = known.iter().map(|it| it.base()).collect::<HashSet<_>>().len();

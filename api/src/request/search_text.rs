@@ -82,7 +82,8 @@ impl SearchText {
     }
 
     /// Returns whether the text equals this reference, or one contains the other and the shorter
-    /// has at least `PART_CHARS_MIN` characters.
+    /// has at least `PART_CHARS_MIN` characters. Ignores case, accents, spaces and punctuation. An
+    /// empty text matches nothing.
     pub(crate) fn matches_reference(&self, reference: &str) -> bool {
         let (text, reference) = (&self.compact, words_of(reference).concat());
         let is_in = |part: &str, whole: &str| {
@@ -94,7 +95,8 @@ impl SearchText {
     }
 
     /// Returns whether each word of the text occurs in this name, or the text contains two words of
-    /// the name. A single character is too short to match as part of a name.
+    /// the name. A single character is too short to match as part of a name. Ignores case and
+    /// accents.
     pub(crate) fn matches_name(&self, name: &str) -> bool {
         let words = words_of(name);
         let compact = words.concat();

@@ -52,8 +52,9 @@ impl PictureCache {
         })
     }
 
-    /// Caches a chunk, evicting the oldest unused one if the cache is full. Returns the chunk, and
-    /// whether it is now cached.
+    /// Caches a chunk, and returns it with `true`. If `key` is already cached, returns that copy
+    /// instead. A full cache evicts its oldest chunk that is not being sent. If all are being sent,
+    /// caches nothing and returns the chunk with `false`.
     fn keep(&self, key: Key, chunk: Arc<[u8]>) -> (Arc<[u8]>, bool) {
         let Chunks { by_key, order } = &mut *self.0.lock();
         if let Some(known) = by_key.get(&key) {

@@ -7,7 +7,8 @@ use firstcome_api_types::stock::StockBody;
 use firstcome_domain::stock::{PoolId, shelf};
 use firstcome_storage::query::ReadView;
 
-/// Fills in `unshipped` and `on_hand` for a product and its variants.
+/// Fills in two stock counts for a product and each of its variants: `unshipped`, the sold units
+/// that have not left yet, and `on_hand`, the units that should physically be in stock.
 pub(crate) fn count_product(view: &ReadView, product: &mut ProductBody) {
     count(view, &mut product.stock);
     product.variants.iter_mut().for_each(|it| count(view, &mut it.stock));

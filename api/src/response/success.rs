@@ -168,7 +168,9 @@ impl ApiResponse {
         self
     }
 
-    /// Adds the poll interval for a sale that opens at this time, with this many people in line.
+    /// Marks the response as a poll of a sale that opens at `opens_at`, with `crowd` people in
+    /// line. The pipeline then adds the `X-Poll-Interval` header, and may close the connection if
+    /// connections are scarce.
     #[must_use]
     pub(crate) fn polled(mut self, opens_at: Millis, crowd: u32) -> Self {
         self.polled = Some((opens_at, crowd));

@@ -46,7 +46,8 @@ pub async fn serve(
 }
 
 /// Serves the API and pages over HTTPS until `shutdown`, with the certificate for browsers. Call it
-/// only once that certificate exists.
+/// only once that certificate exists. Also answers ACME challenges. After `shutdown`, waits up to
+/// `DRAIN_TIME` for open connections to finish.
 pub async fn serve_https(
     listener: TcpListener,
     gate: StartupGate,
@@ -74,8 +75,9 @@ pub async fn serve_health(
     accept_boxed(listener, gate.into(), slots, &|| None, Box::pin(shutdown)).await
 }
 
-/// Accepts and serves connections until `shutdown`. It is boxed and not generic, so that the HTTP
-/// server is compiled here and not in each caller.
+/// Accepts and serves connections until `shutdown`, then waits up to `DRAIN_TIME` for open ones to
+/// finish. Turns away a connection that gets no slot. The function is boxed and not generic, so
+/// that the HTTP server is compiled here and not in each caller.
 fn accept_boxed<'a>(
     listener: TcpListener,
     gate: StartupGate,

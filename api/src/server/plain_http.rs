@@ -12,7 +12,8 @@ use http::{StatusCode, Uri};
 use super::challenge;
 
 /// Builds the router that answers ACME challenges and redirects everything else to the shop. It
-/// ignores the `Host` header, so it cannot redirect anywhere else.
+/// ignores the `Host` header, so it cannot redirect anywhere else. Every response closes its
+/// connection.
 pub(super) fn router(site: Arc<Site>) -> Router {
     Router::new().fallback(async move |uri: Uri| {
         let response = challenge::respond(uri.path(), &site);
@@ -23,7 +24,8 @@ pub(super) fn router(site: Arc<Site>) -> Router {
     })
 }
 
-/// Redirects a request to the shop. Browsers must not cache it, because the shop's address can change.
+/// Returns a 308 redirect to the same path and query under the URL `shop`. Forbids caching it,
+/// because the shop's address can change.
 fn redirect(uri: &Uri, shop: &str) -> Response {
     let rest = uri.path_and_query().map(PathAndQuery::as_str).filter(|it| it.starts_with('/'));
     let location = format!("{shop}{}", rest.unwrap_or("/"));

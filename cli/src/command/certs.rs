@@ -115,8 +115,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 }
 
 /// Requests new ACME certificates, waits for the orders, and prints their results. Does not wait
-/// for a secondary name that has a problem and no certificate yet. The exit code and the JSON
-/// output cover only the primary name.
+/// for a secondary name that has a problem and no certificate yet. With JSON output, waits for and
+/// prints only the primary name. Returns `Exit::Refused` only if the primary name has a problem,
+/// and fails if an awaited order takes longer than `ORDER_TIME`.
 async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     let client = || remote.operator_client();
     client()?.send_ok(op::renew_certificate()).await?;

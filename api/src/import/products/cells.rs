@@ -205,8 +205,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Parses the time in `column`, in the shop's time zone if it has no offset. Returns `None` if
-    /// the cell is empty or invalid, and reports an invalid cell.
+    /// Parses the time in `column`, which may be relative to now. A time without an offset is in
+    /// the shop's time zone. Returns `None` if the cell is empty or invalid, and reports an invalid
+    /// cell. A date alone is invalid, and so is a local time if the shop has no time zone, or if
+    /// clocks skip or repeat that time.
     pub(super) fn time(&mut self, line: &Line, column: &str) -> Option<Millis> {
         let (zone, now) = (self.zone.clone(), self.now);
         self.value(line, column, "invalid", |cell| {
@@ -264,8 +266,9 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Parses a price-like cell into hundredths, in any locale and ignoring a currency. Returns `None`
-/// if the cell is not a number.
+/// Parses a price-like cell into hundredths, in any locale and ignoring a currency or a minus sign.
+/// A separator before exactly three digits groups thousands. Returns `None` if the cell is not a
+/// number.
 pub(super) fn amount(cell: &str) -> Option<u64> {
     let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
     let is_number = cell.chars().count() - number.chars().count() <= 4

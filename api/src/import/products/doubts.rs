@@ -175,7 +175,10 @@ struct Column {
 }
 
 impl Column {
-    /// Classifies the column at index `place` by its title and values.
+    /// Classifies the unrecognised column at index `place`: guesses its topic from its title, and
+    /// records whether it holds only yes/no values, holds only numbers, or tells apart lines of the
+    /// same product name in a file without option columns. A second column with the price column's
+    /// title counts as a list price.
     fn of(table: &Table, place: usize, title: &str) -> Self {
         let cells = || table.lines.iter().filter_map(|line| line.at(place));
         let stem = |title: &str| title.split(" #").next().map(str::to_owned);
@@ -244,7 +247,8 @@ fn topic_of(title: &str) -> Topic {
         .map_or(Topic::Unknown, |it| it.0)
 }
 
-/// Returns whether a number is written like money, or is near the price.
+/// Returns whether `cell` is written like money, with two decimals or a currency symbol, or its
+/// value `amount` is between half and twice `price`.
 fn is_like_price(cell: &str, amount: u64, price: u64) -> bool {
     let has_cents = cell.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
     has_cents

@@ -21,7 +21,9 @@ pub(super) struct Publish {
 /// the file itself marks as a draft is never published.
 ///
 /// Returns `true` if the options in `publish` make public a product that would otherwise be a
-/// draft. `is_repeat` means that an earlier import of the same lines created the product.
+/// draft. `is_repeat` means that an earlier import of the same lines created the product. For a new
+/// draft, moves the warnings from `family` to `report`. Warnings never turn an existing product
+/// into a draft.
 pub(super) fn decide(
     family: &mut Family,
     target: &Target,
@@ -66,8 +68,9 @@ pub(super) fn decide(
     false
 }
 
-/// Removes the sale prices that may have ended from the lines of an existing product, which therefore keeps
-/// its prices. Returns whether there were any.
+/// Removes the sale prices that may have ended from the lines of an existing product, which
+/// therefore keeps its prices. Notes each such line in `report`, and returns whether there were
+/// any.
 pub(super) fn drop_dated_prices(family: &mut Family, report: &mut Report) -> bool {
     let mut has_dropped = false;
     for entry in std::iter::once(&mut family.head).chain(&mut family.variants) {

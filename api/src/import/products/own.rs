@@ -99,7 +99,7 @@ fn lists_options_of(line: &Line, next: &Line) -> bool {
 }
 
 /// Returns a variant's price: the base price in the product's line `named`, plus the surcharge in
-/// `line`. Returns `None` if either is missing or invalid.
+/// `line`. Returns `None` if either is missing or invalid. Reports an invalid amount to `reader`.
 fn with_surcharge(line: &Line, named: &Line, reader: &mut Reader<'_>) -> Option<Money> {
     line.filled("surcharge")?;
     let (base, more) =
@@ -130,8 +130,9 @@ fn id_in(cell: &str) -> Option<ProductId> {
     code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
 }
 
-/// Parses a line into a product or variant. `named` is the line that supplies the product's name
-/// and default option names, and may be `line` itself.
+/// Parses a line into a product or variant, without its options. `named` is the line that supplies
+/// the product's name, and may be `line` itself. Always returns an entry: invalid cells are
+/// reported to `reader`, and so is a `named` line without a name, ID, SKU or parent.
 fn entry(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Entry {
     let id = reader.value(line, "product_id", "invalid", |cell| {
         id_in(cell).ok_or("must be an ID such as prd_...; put your own code in the column sku")
@@ -233,7 +234,8 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
 }
 
 /// Reads a variant's options from the `options` column and the numbered option columns. Missing
-/// option names are taken from the product's line, `named`.
+/// option names are taken from the product's line, `named`. Reports an error for a malformed
+/// `options` cell, a value without an option name, or an obvious list of values in one cell.
 fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> Options {
     let pairs = reader.value(line, "options", "invalid", |cell| {
         options::read(cell)

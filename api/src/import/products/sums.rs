@@ -39,7 +39,7 @@ impl Sum {
 
 /// Removes a spreadsheet's total and subtotal rows from `entries`, which must be in line order. A
 /// row that is probably, but not certainly, a total is kept and reported as an error. A row with an
-/// ID or SKU never counts as a total.
+/// ID or SKU never counts as a total. Removed rows are reported as skipped.
 pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>) {
     let last = entries.last().map(|(_, entry)| entry.line);
     let name = |entry: &Entry| entry.name.clone().unwrap_or_default();

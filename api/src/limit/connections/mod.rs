@@ -215,7 +215,8 @@ impl Slots {
         }
     }
 
-    /// Builds the guard for a slot that the caller has already counted.
+    /// Builds the guard for a slot that the caller has already counted. The connection starts as
+    /// busy, so it cannot be evicted yet.
     fn slot(&self, scope: Scope, address: Option<IpAddr>) -> Slot {
         let (connections, eviction) = (Arc::clone(&self.connections), Arc::default());
         Slot { connections, scope, address, eviction, activity: Some(Activity::Busy), number: None }

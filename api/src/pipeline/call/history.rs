@@ -8,8 +8,9 @@ use super::Call;
 use crate::problem::{Code, Problem};
 
 impl Call {
-    /// Fails with `cursor_expired` if a restore has lost this revision, or if the shop has never reached it.
-    /// Otherwise this node has applied the revision when the call returns.
+    /// Checks that `revision` is part of this shop's history, first catching up with the cluster if
+    /// this node has not applied it yet. Fails with `cursor_expired` if a restore has lost the
+    /// revision, or if the shop has never reached it.
     pub(crate) async fn require_in_history(&self, revision: Revision) -> Result<(), Problem> {
         if self.app.node.applied().revision < revision {
             self.app.linearize().await?;

@@ -167,7 +167,7 @@ impl Call {
     }
 
     /// Returns whether the route declares `If-Match` in `Spec::if_match`, and the request has one
-    /// that can match no version.
+    /// that can match no version: an empty value, `*`, several tags, or a tag in an unknown format.
     pub(super) fn has_malformed_if_match(&self) -> bool {
         self.route.if_match != IfMatch::Unused
             && matches!(self.if_match_sent(), Err(_) | Ok(Some(u64::MAX)))
@@ -184,7 +184,7 @@ impl Call {
         accept.is_some_and(|text| text.contains(stream::MEDIA))
     }
 
-    /// Returns the languages that the shop offers.
+    /// Returns the languages that the shop offers, or English and Korean if it has configured none.
     pub(crate) fn languages(&self) -> Vec<Locale> {
         self.app
             .node

@@ -13,9 +13,11 @@ impl Call {
         self.headers.get(IF_MATCH).is_some_and(|it| it != "*") && self.route.changes_an_order()
     }
 
-    /// Makes the command conditional on the order version in `If-Match`. From feature level 5 on,
-    /// the rules check the version atomically. At lower levels this node checks it first, which can
-    /// miss a concurrent change.
+    /// Makes the command conditional on the order version in `If-Match`. Does nothing without that
+    /// header, and fails unless it holds exactly one tag. From feature level 5 on, only sets
+    /// `if_version`, which the rules check atomically. At lower levels, reads the order and fails
+    /// with 412 if its version differs, unless the request is a retry with a stored outcome. That
+    /// check can miss a concurrent change.
     pub(super) async fn require_order_version(&self, command: &mut Command) -> Result<(), Problem> {
         let Some(seen) = self.if_match_sent()? else { return Ok(()) };
         if self.app.node.level().has(Feature::OrderVersions) {

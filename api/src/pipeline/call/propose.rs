@@ -88,7 +88,7 @@ impl Call {
     }
 
     /// Proposes an action as an anonymous actor and ignores the idempotency key, so a retry takes
-    /// effect again.
+    /// effect again. Waits for the outcome, and returns a refusal as an error.
     pub(crate) async fn propose_every_time(&self, action: Action) -> Result<Reply, Problem> {
         self.decide(self.command(Actor::Anyone, None, action)).await
     }
@@ -113,8 +113,11 @@ impl Call {
         Box::new(Command { actor, receipt, newcomer, if_version: None, action })
     }
 
-    /// Applies the request's preconditions, proposes the command and waits for its outcome. A
-    /// refusal is returned as an error.
+    /// Proposes the command and waits for its outcome. A refusal is returned as an error. First
+    /// applies the request's preconditions: the order version in `If-Match`, and
+    /// `X-Draw-Interventions`, which refuses a staff write that would interfere with a draw. If the
+    /// command was encrypted with an outdated key, catches up with the cluster and fails with
+    /// `not_ready`, so that the client retries.
     async fn decide(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         if command.actor != Actor::Node && self.names_order_version() {
             Box::pin(self.require_order_version(&mut command)).await?;

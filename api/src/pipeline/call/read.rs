@@ -58,7 +58,8 @@ impl Call {
         })
     }
 
-    /// Waits until this node is up to date, if the request needs a linearizable read.
+    /// If the request needs a linearizable read, waits until this node is up to date and then
+    /// refreshes its keyring. Otherwise does nothing.
     pub(super) async fn ensure_consistency(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;

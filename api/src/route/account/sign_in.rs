@@ -91,8 +91,9 @@ pub(super) async fn confirm(
     call.propose(Action::SignInConfirm(SignInConfirm { code })).await.map(drop)
 }
 
-/// Parses an entered sign-in code and computes its MAC, for the rules to verify. Fails if the code
-/// is malformed.
+/// Parses an entered sign-in code and computes its MAC, for the rules to verify. Fails with
+/// `email_code_invalid` if the code is malformed. A well-formed but wrong code is not an error
+/// here.
 async fn typed(
     call: &Call,
     address: (&EmailAddress, EmailIndex),

@@ -200,9 +200,10 @@ struct Follower {
 }
 
 impl Follower {
-    /// Waits for the next events or heartbeat, and returns them as event-stream text. The first
-    /// call returns only the starting position, at once. `None` ends the stream, and the client
-    /// learns why when it reconnects.
+    /// Waits for the next events or heartbeat, returns them as event-stream text, and advances the
+    /// position. The first call returns only the starting position, at once. Returns `None` if the
+    /// caller has lost their session or permission, unread events are no longer kept, or the node
+    /// has stopped. That ends the stream, and the client learns why when it reconnects.
     async fn next(&mut self) -> Option<String> {
         if !std::mem::replace(&mut self.has_begun, true) {
             // A client that loses the connection before its first event resumes from here.

@@ -225,7 +225,8 @@ async fn parcels(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// Streams a sale's paid buyers as a CSV guest list, and records the export in the audit log.
+/// Streams a sale's paid buyers as a CSV guest list, and records the export in the audit log. Fails
+/// without the permission `pii:reveal`, or without `sale_id` and `reason` in the query.
 async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
     let search = OrderSearch::of(&call).await?;
     let sale = search

@@ -93,7 +93,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 /// Sums sales and refunds by currency, country and tax rate for the month in the query, by default
-/// the current one, in the shop's time zone. In production, test orders are left out.
+/// the current one, in the shop's time zone. In production, test orders are left out. Fails if
+/// `month` is not of the form `2026-12`.
 async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     let Read { value: zone, revision } = call.read(zone_of).await?;
     let first = match call.query.get("month") {

@@ -85,7 +85,7 @@ pub(super) const PARCEL: [&str; 14] = [
 pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "quantity", "status"];
 
 /// Returns the guest list rows of a paid order: one for each of its lines from `sale` that still
-/// has units.
+/// has units. Returns no rows if the order's status does not count as sold.
 pub(super) fn door_list_rows(
     order: &Order,
     sale: PoolId,

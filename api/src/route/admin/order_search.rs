@@ -96,6 +96,8 @@ async fn search(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Searches the orders' external references for the text, newest order first from the cursor
 /// `after`, until the scan or result limit is reached. `with_names` also compares personal data.
+/// Returns the matching orders, how many were searched, the oldest one searched, and whether older
+/// orders remain.
 async fn scan(
     call: &Call,
     text: &SearchText,

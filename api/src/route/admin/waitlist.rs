@@ -66,7 +66,8 @@ routes! {
     remove_waitlist_entry { codes: &[NotWaiting] } => remove;
 }
 
-/// Returns the pools that hold a sale's waitlists: its own, or those of its variants.
+/// Returns the pools that hold a sale's waitlists: its own, or those of its variants. Fails with
+/// 404 if the sale does not exist.
 async fn pools_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
     let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
     Ok(sale.ok_or_else(|| missing("sale"))?.sales_with_stock().map(PoolId::Sale).collect())

@@ -54,7 +54,8 @@ routes! {
     } => remove;
 }
 
-/// Returns this node's connections to external services, or fails with `not_ready`.
+/// Returns this node's connections to external services, without reloading them. Fails with
+/// `not_ready` if the API was started without access to them.
 fn connections(call: &Call) -> Result<&Connections, Problem> {
     call.app.options.outside.as_deref().ok_or_else(|| Problem::new(Code::NotReady))
 }

@@ -94,7 +94,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 /// Reads the shop's domain names linearizably, creating the list if it does not exist yet. Fails
-/// unless the shop orders its own certificates.
+/// unless the shop orders its own certificates. Fails with `not_ready` if the ACME account key is
+/// not known yet, or the list cannot be created.
 async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     let site = &call.app.options.site;
     if !site.orders_certificates() {
@@ -109,7 +110,8 @@ async fn current(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     stored(call)
 }
 
-/// Reads the shop's DNS names from this node's state, which may be stale.
+/// Reads the shop's DNS names from this node's state, which may be stale. Returns an empty list if
+/// the shop has none.
 fn stored(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     Ok(call.read_applied(|rows| call.app.options.site.names(rows))?.value.unwrap_or_default())
 }
@@ -153,7 +155,8 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
 /// Checks whether a failed reachability probe of a new DNS name can be blamed on this node's
 /// network, and so be ignored. That requires two things: the failing IP addresses have never
 /// answered this node, and all of the new name's addresses also belong to the shop's primary name.
-/// That name must have a certificate, which proves that it was reached from outside.
+/// That name must have a certificate, which proves that it was reached from outside. May probe the
+/// primary name over the network to learn its addresses.
 async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let (site, node) = (&call.app.options.site, &call.app.node);
     let address = names
@@ -223,7 +226,7 @@ async fn change(
 }
 
 /// Builds the response to a change of the probed DNS name, from its stored entry and the probe
-/// results.
+/// results. Fails with 404 if the name is no longer in the shop's list.
 fn respond(call: &Call, probe: &NameProbe, reply: &Reply) -> Result<ApiResponse, Problem> {
     let names = stored(call)?;
     let entry = names.find(&probe.name).ok_or_else(|| Problem::new(Code::NotFound))?;

@@ -35,7 +35,9 @@ routes! {
 }
 
 /// Streams a sale's current state and then its changes as server-sent events. A client that
-/// reconnects and is up to date gets only heartbeats until something changes.
+/// reconnects and is up to date gets only heartbeats until something changes. Fails with 404 if the
+/// sale does not exist or is hidden from the caller. Also fails if a limit on open streams is
+/// reached.
 async fn events(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);
@@ -60,7 +62,9 @@ struct Watcher {
 }
 
 impl Watcher {
-    /// Returns the next event or heartbeat; `None` when the node stops.
+    /// Waits until the sale has a state that the client lacks, and returns it as a server-sent
+    /// event. Returns a heartbeat instead if `stream::HEARTBEAT` passes first, and `None` when the
+    /// node stops.
     async fn next(&mut self) -> Option<String> {
         let quiet_until = Instant::now() + stream::HEARTBEAT;
         loop {

@@ -83,8 +83,10 @@ routes! {
     } => list;
 }
 
-/// Adds the caller to a waitlist or draw. `target` parses the id in the path as a sale or a
-/// product.
+/// Validates the quantity and delivery address, adds the caller to a waitlist or draw, and responds
+/// with the new entry. With `reserve` in the body, the entry becomes a reservation when its turn
+/// comes. `target` parses the id in the path as a sale or a product. Fails with `outcome_unknown`
+/// if the entry was created but the response cannot be built.
 async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
     let target = target(&call.path_id);
     let make = || {

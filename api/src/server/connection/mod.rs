@@ -237,8 +237,10 @@ impl Phase {
         }
     }
 
-    /// Classifies the connection as busy, idle or stalled, for eviction. A protected connection
-    /// counts as busy instead of stalled.
+    /// Classifies the connection for eviction: as idle between requests, as stalled if the client
+    /// has spent `STALLED_TIME` without reading a response or completing a request head, and
+    /// otherwise as busy. It is always busy while a request is being handled, and a protected
+    /// connection counts as busy instead of stalled.
     fn activity(&self) -> Activity {
         let is_waiting = |since| self.is_over(since, STALLED_TIME);
         if self.in_flight.load(Ordering::Relaxed) {

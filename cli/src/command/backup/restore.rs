@@ -120,7 +120,9 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
 impl Choices {
     /// Completes a restore: puts the shop on hold, reapplies later revocations, and makes `own` the
     /// only member. If chosen, also raises the feature level and sets the shop's address. Returns a
-    /// report for the operator, or fails if a revocation cannot be reapplied.
+    /// report for the operator, or fails if a revocation cannot be reapplied. Also fails if the key
+    /// file does not fit the backup, or if the backup has connections to external services and
+    /// `--connections` is missing.
     pub(crate) fn finish(
         &self,
         restore: Restore,
@@ -166,9 +168,10 @@ impl Choices {
         Ok(Report { reached, node_id, fit, reapplied, rotated, warnings, paused })
     }
 
-    /// Derives the restore's purpose from `--connections`. Fails if the backup has connections and
-    /// the flag is missing: a rehearsal must not get live keys, and the real shop must not lose
-    /// them silently.
+    /// Derives the restore's purpose from `--connections`: `keep` means the real shop, and `drop` a
+    /// rehearsal. Without the flag, returns `Unstated`, or fails if the backup has connections to
+    /// external services: a rehearsal must not get live keys, and the real shop must not lose them
+    /// silently.
     fn purpose(&self, restore: &Restore) -> anyhow::Result<RestorePurpose> {
         let held = restore.read(|rows| {
             let held =
@@ -259,9 +262,10 @@ fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static s
     }
 }
 
-/// Returns warnings about changes after the restore point that the restored node lacks. `chosen_id`
-/// is the id that the restored node takes. If it is given and there is no log archive, the warning
-/// adds that later members may have used that id.
+/// Returns at most one warning about changes after the restore point that the restored node lacks.
+/// With a log archive, warns only if the archive holds later history that was left out. Without
+/// one, always warns, and adds that later members may have used `chosen_id`, the id that the
+/// restored node takes, if that is given.
 fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
         let more = chosen_id.map_or_else(String::new, |id| {

@@ -99,8 +99,8 @@ impl Source {
         Backup::open(&self.file, self.key_file.cipher()).map_err(with_advice)
     }
 
-    /// Returns the decrypted attachment of the backup, which holds its host's settings. Fails
-    /// without the right master key.
+    /// Returns the decrypted attachment of the backup, which holds its host's settings, or `None`
+    /// if the backup has none. Fails without the right master key.
     pub(crate) fn attachment(&self) -> anyhow::Result<Option<Vec<u8>>> {
         self.require_key()?;
         self.backup()?.attachment().map_err(with_advice)
@@ -134,7 +134,8 @@ impl Source {
 
     /// Restores the state into `dir` for the member with this `(id, name)`, and calls `finish` to
     /// complete it. Unless loss is accepted, fails if the archive has newer history from a later
-    /// restore or recovery. On failure, the new directory is removed.
+    /// restore or recovery. On failure, the new directory is removed. Fails before writing anything
+    /// if the master key that the backup needs is missing.
     pub(crate) fn restore<T>(
         &self,
         dir: &Path,

@@ -230,8 +230,8 @@ impl State {
         }
     }
 
-    /// Returns whether all that is left to do is to send responses, and the client has stopped
-    /// taking them.
+    /// Returns whether every request has been answered, but a response has waited to be sent for
+    /// longer than `STALLED_TIME`, and nothing was sent during that time.
     fn is_stalled(&self) -> bool {
         let is_long_ago = |at: &Instant| at.elapsed() > STALLED_TIME;
         self.unanswered == 0
