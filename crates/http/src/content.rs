@@ -84,7 +84,8 @@ impl Content {
         Self { is_static: true, ..self.shared() }
     }
 
-    /// Creates static content from a gzip file that is built into the program.
+    /// Creates static content from a gzip file that is built into the program. Decompresses the
+    /// file at once, and keeps both forms.
     pub fn from_gzip(gzip: &'static [u8]) -> Self {
         let mut plain = Vec::new();
         GzDecoder::new(gzip).read_to_end(&mut plain).expect("a built-in file is intact");

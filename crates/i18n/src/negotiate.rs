@@ -33,7 +33,8 @@ impl Locale {
     }
 
     /// Returns the locale with the highest weight in an `Accept-Language` value. `within` maps each
-    /// requested locale to a supported one, or to `None` to skip it.
+    /// requested locale to a supported one, or to `None` to skip it. The first of equal weights
+    /// wins. Returns `None` if no supported locale has a weight above 0.
     fn best(accept_language: &str, within: impl Fn(Self) -> Option<Self>) -> Option<Self> {
         let ranges = accept_language.split(',').filter_map(|range| {
             let mut parts = range.split(';').map(str::trim);

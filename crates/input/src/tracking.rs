@@ -108,7 +108,8 @@ pub fn read_cell(text: &str) -> Result<String, TrackingError> {
 }
 
 /// Checks whether a text is a remark, such as `ships 1/5`, rather than a tracking number, such as
-/// `DHL 123456`.
+/// `DHL 123456`. A remark has a word or a non-ASCII letter, and also either a date or fewer than
+/// `DIGITS_MIN` digits.
 fn is_remark(text: &str) -> bool {
     let is_foreign = |c: char| c.is_alphabetic() && !c.is_ascii();
     let is_word = |part: &&str| part.len() > 2 && !part.contains(|c: char| c.is_ascii_digit());

@@ -205,7 +205,7 @@ impl Post {
         )
     }
 
-    /// A request whose body is a type of the API.
+    /// Prepares a POST to `path`, with `body` as JSON.
     pub(crate) fn json(path: &str, body: &impl serde::Serialize) -> Self {
         Self::new("firstcome", path, &serde_json::json!(body).to_string())
     }

@@ -117,8 +117,9 @@ impl LocalCluster {
         }
     }
 
-    /// Starts `count` nodes whose files stay in `root`, or goes on with those that are there. The ports
-    /// are those of the example `cluster.toml`.
+    /// Starts `count` nodes whose files stay in `root`, reusing any data that is there, and waits
+    /// until all are ready. The ports are those of the example `cluster.toml`. Fails if any of them
+    /// is in use.
     pub async fn start_in(root: &Path, count: usize) -> anyhow::Result<Self> {
         std::fs::create_dir_all(root)
             .with_context(|| format!("cannot create {}", root.display()))?;
@@ -214,7 +215,7 @@ impl LocalCluster {
         self.nodes.iter().map(|node| node.memory_mib("VmHWM:")).collect()
     }
 
-    /// `host:port` of every node's REST API.
+    /// Returns the `host:port` of every node's REST API.
     pub fn addresses(&self) -> Vec<String> {
         self.nodes.iter().map(|node| node.api.clone()).collect()
     }
@@ -242,7 +243,8 @@ impl LocalCluster {
         Client::as_new_user(api, self.tls.as_ref(), &self.keys, Role::Admin, limit)
     }
 
-    /// Index of the leader, if a running node knows it.
+    /// Asks the nodes in turn, and returns the index of the first leader that any of them names.
+    /// Returns `None` if no node that responds knows a leader.
     pub async fn leader(&self) -> Option<usize> {
         for at in 0..self.nodes.len() {
             let client = self.admin(at, Duration::from_millis(500)).ok()?;
@@ -268,7 +270,8 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Restarts a killed node on its data directory.
+    /// Restarts the killed node with index `at` on its data directory, without waiting until it is
+    /// ready.
     pub fn restart(&mut self, at: usize) -> anyhow::Result<()> {
         self.spawn(at, false)
     }

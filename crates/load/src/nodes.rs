@@ -107,7 +107,8 @@ impl Nodes {
         Self { nodes: addresses.iter().map(node).collect(), policy: SAME_NODE }
     }
 
-    /// An unlimited pool whose clients retry on the next node, so they survive the loss of one.
+    /// Creates a pool without a connection limit, whose clients retry on the next node, so they
+    /// survive the loss of a node.
     pub(crate) fn with_failover(addresses: &[String]) -> Self {
         Self { policy: FAILOVER, ..Self::new(addresses, Semaphore::MAX_PERMITS) }
     }
@@ -163,7 +164,9 @@ impl Nodes {
         }
     }
 
-    /// Sends a request once, and has `read` take what it needs from the response.
+    /// Sends a request once to the client's node, and returns what `read` extracts from the
+    /// response, whatever its status. First waits until the pool has a connection free. Fails with
+    /// a short reason if it cannot connect, loses the connection or times out.
     pub(crate) async fn attempt<T>(
         &self,
         client: usize,

@@ -18,13 +18,13 @@ pub(crate) struct User<'a> {
     pub(crate) token: Option<&'a str>,
 }
 
-/// A new idempotency key.
+/// Generates a new idempotency key.
 pub(crate) fn new_key() -> String {
     uuid::Uuid::now_v7().to_string()
 }
 
 impl User<'_> {
-    /// The same user, sending first attempts to the next node.
+    /// Returns the same user, but sending first attempts to the next node.
     pub(crate) const fn on_next_node(self) -> Self {
         Self { number: self.number + 1, ..self }
     }
@@ -48,7 +48,7 @@ impl User<'_> {
     }
 
     /// Repeats a POST until the response is definite. At `deadline`, gives up and returns why the
-    /// last attempt failed.
+    /// last attempt failed. Sends nothing if `deadline` has already passed.
     pub(crate) async fn post_until(
         self,
         post: &Post,

@@ -25,7 +25,8 @@ impl File {
         FILES.iter().find(|file| file.name().eq_ignore_ascii_case(name))
     }
 
-    /// Returns the name, such as `sell/orders`. That of the first page is empty.
+    /// Returns the file's name, such as `sell/orders`. The name of the manual's front page is
+    /// empty.
     pub fn name(&self) -> &'static str {
         name_of(self.path)
     }

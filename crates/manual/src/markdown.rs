@@ -5,7 +5,8 @@ use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd};
 
 use crate::file::File;
 
-/// Renders a page without its layout, and points its relative links at the node's URLs.
+/// Renders a page as HTML without its layout, and points its relative links at the node's URLs.
+/// Gives each heading an anchor, links each picture to itself, and shows raw HTML as text.
 pub(crate) fn render(page: &File, markdown: &str) -> String {
     let mut anchors = anchors(markdown).into_iter();
     let mut events = Vec::new();

@@ -84,6 +84,8 @@ impl Resource {
     }
 
     /// Builds the response to a request with these headers, which may ask for compression or a 304.
+    /// A PNG is never compressed. The response may be cached for five minutes, and tells crawlers
+    /// not to index it.
     fn to_response(&self, mut request: HeaderMap) -> Response {
         if self.media_type == PNG {
             request.remove(header::ACCEPT_ENCODING);

@@ -64,7 +64,7 @@ pub(crate) fn take_over<V: View>(
 /// Marks an order as paid in the external shop, and starts to close its other links. Confirms it if
 /// that shop has already shipped it, unless a different total awaits review. If its sale was called
 /// off meanwhile, the order stands and is listed for staff. Records no capture, because the
-/// external shop has the money.
+/// external shop has the money. Publishes the payment event, and stores and returns the order.
 pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {

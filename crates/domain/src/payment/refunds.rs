@@ -223,7 +223,7 @@ fn position_of(
 }
 
 /// Reduces the refunds of a capture, unsent ones first, until they add up to no more than the
-/// capture. Removes any refund that reaches 0.
+/// capture. Removes any refund that reaches 0. Failed refunds are neither counted nor reduced.
 pub(super) fn trim(payment: &mut Payment, capture: u32) {
     let mut excess =
         payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);

@@ -116,7 +116,8 @@ fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
 
 /// Takes the transfers that are still owed back out of an order that ended unpaid, as far as
 /// `take_unspent` can remove them, and returns them as one transfer for the order that reinstates
-/// it. Returns `None` if it removed nothing.
+/// it. Returns `None` if it removed nothing. Records the amount in the balance of `ended` as
+/// carried over.
 pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
     let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
@@ -162,7 +163,7 @@ fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
 
 /// Lowers the last capture and its pending refunds by `part`, and removes whatever reaches 0.
 /// `position` is that capture's index. If `position` is 0, the order then counts as never paid,
-/// even if some of the capture remains.
+/// even if some of the capture remains. Also recomputes the status of the payment.
 fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     let payment = &mut order.payment;
     if let Some(capture) = payment.captures.last_mut() {

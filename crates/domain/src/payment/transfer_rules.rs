@@ -133,7 +133,9 @@ impl TransferRecord {
     }
 
     /// Records a transfer of `amount` in the order's balance. An unpaid order always becomes paid:
-    /// any missing amount is waived, within the actor's refund limit.
+    /// any missing amount is waived, within the actor's refund limit. Refuses if that limit is
+    /// exceeded, the amount is too large, the bank reference is already recorded, or the order has
+    /// too many transfers or refunds.
     fn write_balance<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -157,7 +159,9 @@ impl TransferRecord {
     }
 
     /// Records a transfer by the rule of feature level 4: the whole amount becomes one capture,
-    /// which either pays the order or is owed back.
+    /// which either pays the order or is owed back. If it is owed back, queues a mail to the buyer.
+    /// Refuses if the order has too many refunds, the bank reference is already recorded, or a
+    /// shortfall exceeds the actor's refund limit.
     fn write_capture<V: View>(
         &self,
         draft: &mut Draft<'_, V>,

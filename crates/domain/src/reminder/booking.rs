@@ -66,7 +66,7 @@ impl SaleReminder {
 
 impl Booking {
     /// Builds the view of a reminder, with its mail status, for the buyer who uses `session`.
-    /// Returns `None` if it was canceled.
+    /// Returns `None` if the reminder was canceled or its sale no longer exists.
     pub fn of(
         view: &impl View,
         reminder: &SaleReminder,

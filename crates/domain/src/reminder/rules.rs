@@ -113,14 +113,15 @@ fn remove<V: View>(draft: &mut Draft<'_, V>, reminder: &SaleReminder) {
     }
 }
 
-/// Returns the sale with this id, or its parent if it is a variant's sale.
+/// Returns the sale with this id, or its parent if it is a variant's sale. Refuses if there is no
+/// such sale.
 fn whole_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
     let named = draft.get::<Sale>(id);
     named.and_then(|sale| draft.get::<Sale>(sale.whole())).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
-/// Keeps the open sessions that booked a reminder from idling out before the opening. Their absolute limit
-/// still applies, and sessions of staff are not extended.
+/// Keeps the open sessions that booked a reminder from idling out until `SESSION_GRACE_MS` after
+/// `opens_at`. Their absolute limit still applies, and sessions of staff are not extended.
 pub(super) fn extend_sessions<V: View>(
     draft: &mut Draft<'_, V>,
     reminder: &SaleReminder,
@@ -138,7 +139,8 @@ pub(super) fn extend_sessions<V: View>(
 }
 
 /// Returns the idle expiry time of a session that is being renewed: `usual`, or later if a reminder
-/// has extended it.
+/// has extended it. The extension counts only up to `SESSION_GRACE_MS` after the sale's current
+/// opening time.
 pub(crate) fn renewed_idle_until(view: &impl View, session: &Session, usual: Millis) -> Millis {
     if session.idle_until <= usual {
         return usual;

@@ -110,7 +110,8 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Returns the booking revisions and buyers of a sale's next reminders, from a revision on.
+/// Returns the booking revisions and buyers of up to `BATCH_MAX` of a sale's reminders, in booking
+/// order, starting at revision `from`.
 fn batch(view: &impl View, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
     let (first, last) = ((sale, from, UserId::new(0)), (sale, REVISIONS.1, UserId::new(u128::MAX)));
     let keys = view.scan::<RemindersBySale>(first, last, BATCH_MAX);
@@ -123,7 +124,8 @@ const fn after(revision: Revision) -> Revision {
 }
 
 /// Extends the sessions of the next batch of reminders, starting at booking revision `from`, until
-/// after the sale's opening. Advances the list's cursor.
+/// after the sale's opening. Stops early if `draft` is full. Advances the list's cursor, and clears
+/// it after the last batch.
 fn extend_next_sessions<V: View>(
     draft: &mut Draft<'_, V>,
     list: &mut ReminderList,
@@ -154,7 +156,8 @@ fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
 
 /// Queues the next batch of a sale's reminder mails, as far as the outbox and the daily limit
 /// `per_day` have room, and advances the cursor of `list`. A buyer who has reached their own daily
-/// mail limit is skipped.
+/// mail limit is skipped. So is a reminder that should no longer be mailed. Records each queued
+/// mail in its reminder and in the daily count.
 fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_day: Option<u32>) {
     let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
     for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {

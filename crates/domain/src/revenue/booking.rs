@@ -41,7 +41,7 @@ impl Booking {
 
     /// Returns the booking's parts as (tax rate, gross amount, tax). They add up to the
     /// transaction. Money without a rate is not for goods: it is a deposit, a surplus, a late or
-    /// duplicate payment, or a chargeback.
+    /// duplicate payment, or a chargeback. Parts whose amount and tax are both 0 are left out.
     pub fn parts(&self) -> impl Iterator<Item = (Option<u16>, i64, i64)> {
         let whole = (self.transaction.amount, self.transaction.tax);
         let (gross, tax) = self.taxed.values().fold(whole, |rest, it| less(rest, *it));
@@ -50,7 +50,8 @@ impl Booking {
     }
 
     /// Returns the bookings for the money that moved when an order changed from `before` (`None` if
-    /// it is new) to `order`. They add up to the change in its revenue.
+    /// it is new) to `order`. They add up to the change in its revenue. They include corrections
+    /// that move the tax to a new date of payment, or transfers to a new tax country.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let others = Transaction::between(before, order, now).into_iter();
         // A duplicate payment can come in the same millisecond as the one that paid.
@@ -167,7 +168,8 @@ fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {
     }
 }
 
-/// Splits an amount of either sign in proportion to the weights that are above 0.
+/// Splits an amount of either sign in proportion to the weights that are above 0. Rates with any
+/// other weight are left out of the result.
 fn spread(amount: i64, mut weights: ByRate) -> ByRate {
     weights.retain(|_, weight| *weight > 0);
     let parts = split(amount.saturating_abs(), &weights).into_iter();

@@ -128,7 +128,8 @@ impl Transaction {
     }
 
     /// Reconstructs an order's transactions before `until` from its current row. This covers the
-    /// time before transactions were stored.
+    /// time before transactions were stored. Leaves out incoming bank transfers with a recorded
+    /// time of arrival, whose transactions are stored.
     pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
         let (refunds, mut all) = (refunds::listed(order), Vec::new());
         for (capture, _) in (0u32..).zip(&order.payment.captures) {

@@ -20,8 +20,8 @@ pub struct ZoneOffsets {
 }
 
 impl ZoneOffsets {
-    /// Returns the offset at an instant, in milliseconds. The first offset also applies to all
-    /// earlier instants.
+    /// Returns the time zone's offset from UTC at an instant, in milliseconds. The first offset
+    /// also applies to all earlier instants.
     pub fn offset_ms(&self, at: Millis) -> i64 {
         let current = self.offsets.iter().rfind(|(from, _)| *from <= at).or(self.offsets.first());
         current.map_or(0, |(_, seconds)| i64::from(*seconds).saturating_mul(1_000))

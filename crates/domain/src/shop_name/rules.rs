@@ -87,7 +87,9 @@ impl Rule for NameChange {
 
 impl NameChange {
     /// Returns the `url` that the profile must have after this change, so that links in mails lead
-    /// to the shop's address. `None` if it stays as it is, as when it names another front end.
+    /// to the shop's address. `None` if it stays as it is, as when it names another front end. The
+    /// URL changes only if a name is put to use, or its own host is removed. A profile without a
+    /// URL gets `default_url` when a name is put to use.
     fn profile_url(
         &self,
         current: Option<&str>,
@@ -151,7 +153,7 @@ impl Rule for NameReport {
 }
 
 /// Creates the list of domain names from `name`, plus `www.` if `has_www`, and moves the existing
-/// certificate into it. Does nothing if the list exists.
+/// certificate into it. Does nothing if the list exists. Refuses an invalid `name` even then.
 fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Result<Done, Refusal> {
     require_name(name)?;
     if draft.get::<ShopNames>(()).is_some() {

@@ -22,8 +22,9 @@ const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
 /// The most characters of the URL of a directory.
 const URL_CHARS_MAX: usize = 500;
 
-/// Records a step of a certificate order. Every step except `Waiting` also schedules the next
-/// attempt.
+/// Records a step of a TLS certificate order in `entry`. `Issued` stores the certificate and clears
+/// earlier failures, and `Failed` counts a failure. Every step except `Waiting` also schedules the
+/// next attempt. Refuses a certificate for another name, or a step with an invalid field.
 pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> Result<(), Refusal> {
     match step {
         OrderStep::Waiting(problem) => {
@@ -64,7 +65,9 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
 }
 
 /// Returns the milliseconds until the next certificate order, after a failure that `entry` does not
-/// count yet.
+/// count yet. The wait grows with earlier failures, unless the authority named a delay. After a
+/// failed connection, it ends by the time the certificate expires, but lasts at least
+/// `RECONNECT_MS`.
 fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
     let back_off = |earlier: u32| {
         let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));

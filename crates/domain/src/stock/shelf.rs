@@ -16,8 +16,8 @@ pub fn unshipped(view: &impl View, pool: PoolId) -> u64 {
         .sum()
 }
 
-/// Returns the available, held and unshipped units of a product, in its general stock and in all of
-/// its sales.
+/// Returns the sum of the available, held and unshipped units of a product, in its general stock
+/// and in all of its sales.
 pub fn on_hand(view: &impl View, product: ProductId) -> u64 {
     let first = (product, false, Revision::new(0), SaleId::new(0));
     let last = (product, true, Revision::new(u64::MAX), SaleId::new(u128::MAX));

@@ -116,7 +116,8 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
 }
 
 /// Places one order for the whole wishlist except draft products, with the checks of any order.
-/// What was bought is taken off the list.
+/// What was bought is taken off the list. Refuses if the list has nothing to order, or more than
+/// `LINES_MAX` lines.
 pub(crate) fn order<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,

@@ -18,6 +18,8 @@ pub(crate) struct Hashes(BTreeMap<String, Option<String>>);
 
 impl Hashes {
     /// Polls until every node reports a hash, two hashes differ, or [`CATCH_UP_LIMIT`] has passed.
+    /// Returns the last state hashes read in all three cases, so the caller must check that they
+    /// are equal.
     pub(crate) async fn read(admin: &Client) -> anyhow::Result<Self> {
         let deadline = Instant::now() + CATCH_UP_LIMIT;
         loop {
@@ -30,17 +32,17 @@ impl Hashes {
         }
     }
 
-    /// Whether every node reported a hash, and all are the same.
+    /// Returns whether every node reported a hash, and all are the same.
     pub(crate) fn are_equal(&self) -> bool {
         self.distinct() == 1 && self.0.values().all(Option::is_some)
     }
 
-    /// The hash that the node with this name reported.
+    /// Returns the hash that the node with this name reported, or `None` if it reported none.
     pub(crate) fn of(&self, node: &str) -> Option<&str> {
         self.0.get(node)?.as_deref()
     }
 
-    /// How many different hashes were reported.
+    /// Returns how many different hashes were reported.
     fn distinct(&self) -> usize {
         self.0.values().flatten().collect::<BTreeSet<_>>().len()
     }

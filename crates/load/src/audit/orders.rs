@@ -31,7 +31,8 @@ impl Order {
         self.status == "payment_pending"
     }
 
-    /// Extracts what the audit needs from an order of the API.
+    /// Extracts what the audit needs from an order of the API. An order that expired or whose
+    /// payment failed counts as 0 units, and only captures whose refund status is `None` are kept.
     pub(crate) fn read(order: &OrderBody) -> Self {
         let is_over = matches!(order.status, OrderStatus::PaymentFailed | OrderStatus::Expired);
         let quantities = order.lines.iter().map(|line| u64::from(line.quantity));
@@ -49,7 +50,7 @@ impl Order {
     }
 }
 
-/// All orders of a sale, by id.
+/// Fetches all orders of a sale, keyed by id.
 pub(crate) async fn of_sale(
     admin: &Client,
     sale_id: &str,
@@ -58,7 +59,8 @@ pub(crate) async fn of_sale(
     Ok(orders.iter().map(|order| (order.id.clone(), Order::read(order))).collect())
 }
 
-/// The ids of the orders that buyers were told of, but that are not among the stored `orders`.
+/// Returns the ids of the orders that buyers were told of, but that are not among the stored
+/// `orders`.
 pub(crate) fn missing<'a>(
     orders: &BTreeMap<String, Order>,
     acknowledged: impl Iterator<Item = &'a String>,
@@ -80,7 +82,8 @@ pub(crate) struct PerBuyer {
 }
 
 impl PerBuyer {
-    /// Counts all `orders`, which are keyed by id.
+    /// Counts the orders and units of each buyer in `orders`, which are keyed by id. Lists every
+    /// order after a buyer's first as a duplicate.
     pub(crate) fn of(orders: &BTreeMap<String, Order>) -> Self {
         let mut per_buyer = Self::default();
         for (id, order) in orders {
@@ -89,7 +92,8 @@ impl PerBuyer {
         per_buyer
     }
 
-    /// Counts one order towards its buyer's totals.
+    /// Counts one order towards its buyer's totals, and updates the highest totals of any buyer.
+    /// Lists `id` as a duplicate if the buyer already has an order.
     pub(crate) fn add(&mut self, id: &str, order: &Order) {
         let (orders, units) = self.counts.entry(order.customer.clone()).or_default();
         *orders += 1;

@@ -48,7 +48,8 @@ use crate::{purchase, requests};
 /// More units than any run can sell.
 const UNITS: u64 = 1_000_000_000;
 
-/// Runs the benchmark; an interrupt stops the nodes it started as well.
+/// Runs the benchmark. Ctrl-C or SIGTERM ends it with an error, and stops the nodes that it
+/// started.
 pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
     let mut terminate = signal(SignalKind::terminate())?;
     let local = LocalSet::new();

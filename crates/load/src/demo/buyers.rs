@@ -35,7 +35,8 @@ pub(super) async fn run_all(sale: Rc<Sale>) {
 
 /// Runs the buyer with index `at`: waits for their time of arrival, orders, and then settles the
 /// order or joins the waitlist, if there is one. Some buyers send their order to two nodes at once,
-/// and some winners try to order a second unit.
+/// and some winners try to order a second unit. A buyer orders again if the waitlist refuses them
+/// because units are available.
 async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
     let Some(buyer) = sale.buyers.get(at) else { return };
     let share = u32::try_from(at).unwrap_or(u32::MAX);

@@ -205,7 +205,7 @@ impl Sale {
         }
     }
 
-    /// The API client of the buyer with this index in `buyers`.
+    /// Returns the API client of the buyer with this index in `buyers`.
     pub(super) fn user(&self, number: usize) -> User<'_> {
         let token = self.buyers.get(number).map(|buyer| buyer.token.as_str());
         User { nodes: &self.nodes, number, token }

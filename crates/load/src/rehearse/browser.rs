@@ -179,7 +179,8 @@ impl Browser {
 
     /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
     /// `retried` with each reason, and counts the node's refusals of GETs and order forms in the
-    /// log.
+    /// log. Pauses before each retry, going by the delay that the page names, or else
+    /// `RETRY_SECONDS`.
     async fn send_with_retries(
         &mut self,
         path: &str,

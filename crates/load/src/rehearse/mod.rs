@@ -79,7 +79,10 @@ const TICK: Duration = Duration::from_millis(100);
 /// Longest wait for the last webhooks, and for the calls that they cause.
 const SETTLE_LIMIT: Duration = Duration::from_secs(10);
 
-/// Runs the rehearsal and prints its report. A signal stops the nodes and removes their files.
+/// Runs the rehearsal, prints its report, and writes a chart page to `chart`, if given. Returns
+/// `Exit::Refused` if the report shows a failure. Fails before starting if the settings are invalid
+/// or `chart` cannot be written. A signal stops the nodes, removes their files and returns an
+/// error.
 pub async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow::Result<Exit> {
     let settings = NodeSettings::check(&plan.settings)?;
     let unwritable = |exit, file: &Path, error: io::Error| {

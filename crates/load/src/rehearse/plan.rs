@@ -94,7 +94,7 @@ impl Preset {
         }
     }
 
-    /// The published limit of each endpoint, in calls a second; 0 if there is none.
+    /// Returns the published limit of each endpoint, in calls a second, or 0 if there is none.
     pub const fn rate(self) -> u32 {
         match self {
             Self::Stripe => 25,

@@ -144,6 +144,8 @@ impl Provider {
     }
 
     /// Handles a call in its own task, because a provider finishes it even if the client hangs up.
+    /// Counts the call as invalid if no correct client would make it. Returns the response's status
+    /// and body, or `None` if the task panicked or was canceled.
     async fn respond(self: Rc<Self>, request: Request) -> Option<(u16, String)> {
         let call = spawn_local(async move {
             let response = self.execute(&request).await;
@@ -156,7 +158,9 @@ impl Provider {
         call.await.ok()
     }
 
-    /// Executes a call with the planned latency, unless it exceeds a rate limit.
+    /// Executes a call with the planned latency, and sends its webhooks halfway through, so they
+    /// can overtake the response. A repeated idempotency key gets a replay or a refusal instead. A
+    /// call over a rate limit gets the provider's error at once.
     async fn execute(self: &Rc<Self>, request: &Request) -> Response {
         let endpoint = self.account.borrow_mut().books().endpoint(request);
         let Ok(_in_flight) = endpoint.map(|endpoint| self.meter.admit(endpoint)).transpose() else {
@@ -176,7 +180,8 @@ impl Provider {
         response
     }
 
-    /// Says what was wrong with a call, if no correct client makes it.
+    /// Describes what was wrong with a call, such as an unknown endpoint or an idempotency key
+    /// reused for another request. Returns `None` if a correct client could have made the call.
     fn client_mistake(&self, request: &Request, response: &Response) -> Option<String> {
         let mut account = self.account.borrow_mut();
         if account.books().endpoint(request).is_none() {
@@ -210,7 +215,7 @@ impl Provider {
     }
 }
 
-/// The request that delivers an event to a node, with the provider's headers.
+/// Builds the request that delivers an event to a node, with the provider's headers.
 fn webhook(books: &dyn Books, event: &str) -> Post {
     let path = op::receive_webhook::OPERATION.request::<()>(&[books.name()], None).target();
     let post = Post::new("firstcome", &path, event);

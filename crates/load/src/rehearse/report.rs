@@ -168,7 +168,8 @@ impl Report {
         totals
     }
 
-    /// What to do about codes that wait long, and orders that expired.
+    /// Returns advice on mailed codes that waited long, and on orders that expired, where there is
+    /// any.
     pub(super) fn further_advice(&self) -> impl Iterator<Item = String> {
         let codes = self.codes.as_ref().and_then(|codes| codes.advice.as_ref());
         codes

@@ -89,15 +89,15 @@ pub fn open_webhook_secret(
 }
 
 /// Encrypts the credentials of an external service, such as a provider's keys. `owner` names the
-/// service, and is needed to decrypt them.
+/// service, and is needed to decrypt them. Fails if the keyring is not known yet.
 pub fn seal_credentials(keys: &Keys, owner: &str, plain: &[u8]) -> Result<Sealed, SealError> {
     let ring = keys.ring().ok_or(SealError::KeyringUnknown)?;
     let (number, key) = &ring.own.webhook.active;
     seal(BY_CLUSTER, key, *number, &credentials_of(owner), plain).ok_or(SealError::Failed)
 }
 
-/// Decrypts the credentials of the external service `owner`. Returns `None` if they are damaged, or
-/// the key is unknown.
+/// Decrypts the credentials of the external service `owner`. Returns `None` if they are damaged or
+/// were encrypted for another service, or the key is unknown.
 pub fn open_credentials(keys: &Keys, owner: &str, sealed: &Sealed) -> Option<Zeroizing<Vec<u8>>> {
     let ring = keys.ring()?;
     let key = ring.own.webhook.get(key_version(BY_CLUSTER, sealed)?)?;

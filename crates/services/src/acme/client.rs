@@ -144,7 +144,8 @@ impl Client {
 
     /// Sends a request, and retries a few times after a 429 or 5xx response whose `Retry-After` is
     /// short. Any other 429 or 5xx becomes an error. If the authority rejects a retry's old nonce,
-    /// `instant-acme` repeats the request with a new one.
+    /// `instant-acme` repeats the request with a new one. A connection failure or a timeout fails
+    /// without a retry.
     async fn call(
         self,
         request: Request<BodyWrapper<Bytes>>,
@@ -211,7 +212,8 @@ fn error_after_challenge(error: Error) -> OrderError {
     OrderError { cause, ..error }
 }
 
-/// Returns the wait in `Retry-After`, which is a number of seconds or a date.
+/// Returns the wait in `Retry-After`, which is a number of seconds or a date. A date in the past
+/// gives a wait of zero. Returns `None` if the header is missing or invalid.
 fn requested_wait(headers: &HeaderMap) -> Option<Duration> {
     outbound::retry_after(headers).or_else(|| {
         let date = httpdate::parse_http_date(headers.get(RETRY_AFTER)?.to_str().ok()?).ok()?;

@@ -56,7 +56,8 @@ impl AcmeOptions {
         Ok(Some(Authority { directory: self.url.clone(), tls: self.connector()? }))
     }
 
-    /// Builds a TLS connector that trusts `ca_file`, or the system's roots if that is empty.
+    /// Builds a TLS connector that trusts `ca_file`, or the system's roots if that is empty. Fails
+    /// if it finds no certificates to trust.
     fn connector(&self) -> Result<TlsConnector, String> {
         if self.ca_file.is_empty() {
             let missing =

@@ -46,8 +46,8 @@ pub(super) struct Orders<'a> {
 
 impl Orders<'_> {
     /// Orders each certificate when it is due, while this node is the leader. Orders none below the
-    /// level of `Feature::Acme`, and only the first name's below that of `Feature::Names`. Never
-    /// returns.
+    /// level of `Feature::Acme`, and only the first name's below that of `Feature::Names`. From
+    /// that level on, also creates the list of domain names if it is missing. Never returns.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
         // When the order of each name began to wait for its addresses.
@@ -110,8 +110,10 @@ impl Orders<'_> {
     }
 
     /// Orders a name's certificate if it is due, and records the result. Without an ACME account,
-    /// only registers one. Returns `Waiting` if the order is put off, mainly while the name's
-    /// addresses do not answer; `waited` is how long that has lasted. Otherwise returns `Idle`.
+    /// only registers one. Before ordering, probes the name's addresses and records those that
+    /// answer. Returns `Waiting` if the order is put off, mainly while the probe fails, and
+    /// otherwise `Idle`. `waited` is how long the order has been put off; beyond
+    /// `probe_wait_limit`, it is placed anyway.
     async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
         // A new leader may not have applied the last result yet.
         if self.pending(name).is_none()
@@ -164,7 +166,9 @@ impl Orders<'_> {
     }
 
     /// Returns how long to wait for a failing probe to succeed before ordering the certificate
-    /// anyway.
+    /// anyway. The wait is `RENEWAL_WAIT` if the name has a valid certificate, or if the probe is
+    /// inconclusive and any name has a certificate. Otherwise it is `EXPIRED_WAIT` for an expired
+    /// certificate, and `FIRST_WAIT` for none.
     fn probe_wait_limit(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
         let names = self.names();
         // If an earlier order has succeeded, the authority can reach addresses that this node cannot.
