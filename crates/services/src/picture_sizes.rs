@@ -32,7 +32,9 @@ const REPORT_TIME: Duration = Duration::from_secs(30);
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 10;
 
-/// Generates the smaller sizes of uploaded pictures while this node is the leader. Never returns.
+/// Generates the smaller sizes of uploaded pictures while this node is the leader and the cluster
+/// has `Feature::PictureSizes`. Unfinished pictures are checked again after `RESCAN_PERIOD`. Never
+/// returns.
 pub async fn make_picture_sizes(node: Node) {
     let (mut from, mut rescan_at) = (Revision::default(), None);
     loop {
@@ -79,7 +81,8 @@ async fn resize_if_due(node: &Node, id: ImageId) -> bool {
 
 /// Resizes one picture on a low-priority thread, and stores the results through the log. Returns
 /// `None` if the attempt was not recorded as finished. A picture that cannot be decoded in time, or
-/// at all, is recorded as finished without copies.
+/// at all, is recorded as finished without copies. Even after a timeout, the call waits for the
+/// decoding to end.
 async fn resize(node: &Node, image: Arc<Image>) -> Option<()> {
     let id = image.id;
     report(node, id, ResizeStep::Begin).await?;
@@ -125,8 +128,8 @@ async fn store(node: &Node, picture: ImageId, made: ResizedFile) -> Option<SizeF
     Some(SizeFile { size, id, format, bytes: file.len().try_into().ok()?, width, height })
 }
 
-/// Proposes a step of resizing a picture, with retries across a change of leader. Returns `None` if
-/// the step was not accepted.
+/// Proposes a step of resizing a picture, and retries for `REPORT_TIME`, to outlast a change of
+/// leader. Returns `None` if the step was refused, or the time ran out.
 async fn report(node: &Node, id: ImageId, step: ResizeStep) -> Option<()> {
     let action = Action::ImageResize(ImageResize { id, step });
     let command = Command::by_node(action);

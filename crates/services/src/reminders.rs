@@ -38,8 +38,9 @@ struct Limits {
     gap: Duration,
 }
 
-/// Queues the due reminder mails of sales in batches while this node is the leader, and reports
-/// when they will be late. Never returns.
+/// Processes the reminders of sales in batches while this node is the leader: extends their buyers'
+/// sessions, queues the mails that are due, and deletes obsolete reminders. Sets the condition
+/// `REMINDERS_LATE` while mails are expected to be late. Never returns.
 pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
     loop {
         let limits = Limits {
@@ -69,7 +70,9 @@ pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
 }
 
 /// Returns the reminder list to process next, if one is ready, and a warning about the first sale
-/// whose reminders cannot all be mailed in time.
+/// whose reminders cannot all be mailed in time. Of the lists with work to do, the earliest opening
+/// goes first. A list is ready for mailing only once its start time has come, and both the outbox
+/// and the daily limit have room.
 fn plan(rows: &ReadView, now: Millis, limits: Limits) -> (Option<ReminderList>, Option<String>) {
     let mut lists = ReminderList::unfinished(rows);
     lists.sort_by_key(|list| list.opens_at);

@@ -21,7 +21,8 @@ pub struct Workers {
 pub struct WorkerEnded(&'static str);
 
 impl Workers {
-    /// Starts a worker on the current runtime.
+    /// Starts a worker on the current runtime. It runs until `Workers` is dropped. If it returns or
+    /// panics, it is not restarted, and `failed` reports its `name`.
     pub fn spawn(&mut self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
         tracing::debug!(worker = name, "worker started");
         self.names.insert(self.tasks.spawn(work).id(), name);

@@ -41,9 +41,9 @@ pub async fn store(node: &Node) {
     }
 }
 
-/// Returns a time zone's UTC offsets and their start times, beginning at least a year before `now`.
-/// The beginning moves once a year, so the stored row rarely changes. An unknown zone gets the
-/// offset of UTC.
+/// Returns up to `OFFSETS_MAX` of a time zone's UTC offsets and their start times, beginning at
+/// least a year before `now`. The beginning moves once a year, so the stored row rarely changes. An
+/// unknown zone gets the offset of UTC.
 fn offsets_of(name: &str, now: Millis) -> Option<ZoneOffsets> {
     let zone = Zone::named(Some(name));
     let start = Timestamp::from_millisecond((now.get().div_euclid(YEAR_MS) - 1) * YEAR_MS).ok()?;

@@ -34,7 +34,8 @@ struct StoredResponse {
 }
 
 impl<B: Books> Account<B> {
-    /// An account that follows the system clock.
+    /// Creates a simulated provider account that keeps its records in `books` and follows the
+    /// system clock.
     pub fn new(books: B) -> Self {
         let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().cast_signed();
         Self { clock: Box::new(now), keys: HashMap::new(), books }
@@ -47,7 +48,7 @@ impl<B: Books + ?Sized> Account<B> {
         self.clock = Box::new(clock);
     }
 
-    /// The provider's records, with their time set from the clock.
+    /// Sets the time of the provider's records from the clock, and returns them.
     pub fn books(&mut self) -> &mut B {
         self.books.set_time((self.clock)());
         &mut self.books
@@ -55,6 +56,7 @@ impl<B: Books + ?Sized> Account<B> {
 
     /// Validates a request and marks its idempotency key as in use. If the request must not be
     /// executed, returns the response to send instead: a refusal, or the replay of an earlier one.
+    /// A key whose first request is still running is refused, and an expired key counts as new.
     pub fn begin(&mut self, request: &Request) -> Result<(), Response> {
         self.books().validate(request)?;
         let Some(key) = self.key_of(request) else { return Ok(()) };
@@ -73,7 +75,8 @@ impl<B: Books + ?Sized> Account<B> {
         }
     }
 
-    /// Stores the response, even an error, to replay it for the request's idempotency key.
+    /// Stores the response, even an error, to replay it until the request's idempotency key
+    /// expires. Does nothing unless the request is a `POST` whose key `begin` has registered.
     pub fn finish(&mut self, request: &Request, (status, body): &Response) {
         let expires_at = (self.clock)() + self.books.key_life_seconds();
         if let Some(first) = self.key_of(request).and_then(|key| self.keys.get_mut(&key)) {
@@ -88,7 +91,8 @@ impl<B: Books + ?Sized> Account<B> {
         first.is_some_and(|first| first.fingerprint != self.books.fingerprint(request))
     }
 
-    /// The idempotency key of a POST request, and its scope.
+    /// Returns the request's idempotency key and the key's scope; `None` if it has no key or is not
+    /// a `POST`.
     fn key_of(&self, request: &Request) -> Option<(String, String)> {
         let key = request.header("idempotency-key").filter(|_| request.method == Method::POST)?;
         Some((key.to_owned(), self.books.key_scope(request)))

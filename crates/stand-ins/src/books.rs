@@ -12,14 +12,16 @@ pub trait Books: Send + 'static {
     /// Sets the time, in seconds since 1970.
     fn set_time(&mut self, now: i64);
 
-    /// The endpoint that a request matches, such as `GET /v1/refunds/{id}`.
+    /// Returns the endpoint that a request matches, such as `GET /v1/refunds/{id}`; `None` if the
+    /// stand-in has no such endpoint.
     fn endpoint(&self, request: &Request) -> Option<&'static str>;
     /// Classifies a request by what it asks the provider to do.
     fn operation(&self, request: &Request) -> Operation;
     /// Makes the checks that come before execution, such as that of the secret key. A refusal is
     /// not stored under the request's idempotency key.
     fn validate(&self, request: &Request) -> Result<(), Response>;
-    /// Executes a request that has passed [`Self::validate`].
+    /// Executes a request that has passed [`Self::validate`]. `fault` makes a request that takes
+    /// money go wrong, and is ignored by other requests.
     fn execute(&mut self, request: &Request, fault: Option<CaptureFault>) -> Response;
     /// Formats an error as this provider does.
     fn error(&self, error: Error) -> Response;
@@ -51,7 +53,8 @@ pub trait Books: Send + 'static {
         checkout: &CheckoutBody,
         amount: i64,
     ) -> Result<(String, Confirmation), String>;
-    /// How the payment with the provider's `id` ended; `None` if neither charged nor declined.
+    /// Returns how the payment with the provider's `id` ended; `None` if it is unknown, or neither
+    /// charged nor declined.
     fn outcome(&self, id: &str) -> Option<Outcome>;
 }
 

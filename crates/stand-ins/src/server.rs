@@ -44,7 +44,9 @@ where
     }
 }
 
-/// Reads a request and passes it to `handler`. An error closes the connection.
+/// Reads a request, and returns the status and JSON body from `handler` as the response. Fails,
+/// which closes the connection, if `handler` returns `None`, or the request's body is too large or
+/// not UTF-8.
 async fn respond<F>(
     request: http::Request<Incoming>,
     handler: impl Fn(Request) -> F,

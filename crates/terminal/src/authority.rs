@@ -42,7 +42,8 @@ pub struct Issued {
     pub expires_at: String,
 }
 
-/// Creates a self-signed certificate authority in `dir`. Fails if there already is one.
+/// Creates a self-signed certificate authority as `ca.pem` and `ca.key` in `dir`, which is created
+/// if needed. Fails if either file already exists.
 pub fn init(dir: &Path, days: u16) -> anyhow::Result<Issued> {
     if dir.join("ca.key").exists() || dir.join("ca.pem").exists() {
         let message = format!(

@@ -69,6 +69,8 @@ pub(super) struct Prober {
 
 impl Prober {
     /// Requests a test ACME challenge for `name` from each address, and classifies the responses.
+    /// Both the public ports and this node's own are tried, and a redirect to HTTPS is followed.
+    /// Each address has an HTTPS result of its own only if `checks_https` is set.
     pub(super) async fn probe(&self, name: &str, addresses: BTreeSet<IpAddr>) -> NameProbe {
         let ports = if lookup::is_local(name) { self.own_ports } else { self.public_ports };
         let expected = &format!("{TOKEN}.{}", self.thumbprint);
@@ -147,8 +149,8 @@ impl NameProbe {
         self.describe(|_| true)
     }
 
-    /// Describes the failures that could break an ACME challenge, with a remedy; `None` if there
-    /// are none.
+    /// Describes what could break an ACME challenge, with a remedy: the name does not resolve, or
+    /// an address fails the HTTP probe. Returns `None` otherwise, even if an HTTPS probe failed.
     pub fn challenge_problem(&self) -> Option<String> {
         let for_challenges = |it: &AddressProbe| AddressProbe { https: None, ..it.clone() };
         let addresses = self.addresses.iter().map(for_challenges).collect();
@@ -184,7 +186,7 @@ pub async fn answers_challenges(name: &str, address: SocketAddr, thumbprint: &st
 /// Requests `/readyz` over HTTPS from this address, and returns whether the node is ready.
 ///
 /// A refused connection counts as not ready, because a node closes that port when it cannot sell.
-/// Returns `None` if there is no response.
+/// Returns `None` if there is no response. The certificate is not verified.
 pub async fn is_ready_at(name: &str, address: SocketAddr) -> Option<bool> {
     match tokio::time::timeout(ANSWER_TIME, exchange(&format!("https://{name}/readyz"), address))
         .await
@@ -199,7 +201,8 @@ pub async fn is_ready_at(name: &str, address: SocketAddr) -> Option<bool> {
     }
 }
 
-/// Sends a `GET` for the URL to `address`; `None` on an error or a timeout.
+/// Sends a `GET` for the URL to `address`, without verifying its certificate. Returns the response
+/// whatever its status, or `None` on a connection error or a timeout.
 async fn get(url: &str, address: SocketAddr) -> Option<Response<String>> {
     tokio::time::timeout(ANSWER_TIME, exchange(url, address)).await.ok()?.ok()
 }

@@ -8,7 +8,8 @@ const EXPECTED: &str = "must be one DNS name, such as shop.example";
 
 /// Validates a DNS name that a user has typed, and returns it in lower-case ASCII.
 ///
-/// The URL of a home page is accepted too, unless it has a port other than `own_port`.
+/// The URL of a home page is accepted too, unless it has a port other than `own_port`. IP addresses
+/// and wildcards are refused.
 pub fn parse_name(text: &str, own_port: u16) -> Result<String, &'static str> {
     let text = text.trim().to_lowercase();
     let host =

@@ -195,7 +195,7 @@ impl Connection {
     }
 
     /// Connects to one of `addresses`. For HTTPS, the certificate is verified against the URL's
-    /// host.
+    /// host. An HTTPS connection fails if `tls` is `None`.
     pub(crate) async fn open_at(
         addresses: &[SocketAddr],
         url: &WebUrl,

@@ -84,7 +84,7 @@ impl<'a> Outgoing<'a> {
         Self { method, ..self }
     }
 
-    /// Sets extra headers for the request.
+    /// Sets extra headers for the request, replacing any that an earlier call has set.
     pub(super) fn with(self, headers: HeaderMap) -> Self {
         Self { headers: Some(headers), ..self }
     }
@@ -168,7 +168,8 @@ where
 }
 
 impl HttpClient {
-    /// Creates a client that sends these headers with every request.
+    /// Creates a client that sends these headers with every request. Fails for an HTTPS URL if no
+    /// certificate authorities are known.
     pub(super) fn new(url: &ProviderUrl, headers: HeaderMap) -> Result<Self, PaymentSetupError> {
         Self::at(&url.0, headers)
     }
@@ -178,7 +179,8 @@ impl HttpClient {
         Self { policy: Some(policy.into()), ..self }
     }
 
-    /// Creates a client for the server of `url` that sends these headers with every request.
+    /// Creates a client for the server of `url` that sends these headers with every request. Fails
+    /// for an HTTPS URL if no certificate authorities are known.
     pub(super) fn at(url: &WebUrl, mut headers: HeaderMap) -> Result<Self, PaymentSetupError> {
         headers.values_mut().for_each(|value| value.set_sensitive(true));
         let tls = outbound::tls();

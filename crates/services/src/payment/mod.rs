@@ -110,7 +110,8 @@ impl Channel {
         Self::new(Some(Sandbox), "", Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
     }
 
-    /// Returns the account from `cluster.toml`, or else that of the cluster's connection.
+    /// Returns the provider's account from `cluster.toml`, or else the one that is stored in the
+    /// cluster. Returns `None` if there is neither.
     fn account(&self) -> Option<Account> {
         self.configured.clone().or_else(|| self.stored.read().clone())
     }
@@ -166,8 +167,8 @@ impl Providers {
         Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe, external] }
     }
 
-    /// Sets or clears a provider's account from the cluster's connection, and resets its circuit
-    /// breakers.
+    /// Sets or clears this node's copy of the provider account that is stored in the cluster, and
+    /// resets the provider's circuit breakers. An account in `cluster.toml` still takes precedence.
     pub(crate) fn connect(&self, provider: Provider, account: Option<Account>) {
         let link = self.link(provider);
         *link.stored.write() = account;
@@ -188,7 +189,7 @@ impl Providers {
         self.account(provider).map(|it| it.client_key)
     }
 
-    /// Returns the settings of this node.
+    /// Returns this node's payment settings.
     pub const fn options(&self) -> &PaymentOptions {
         &self.options
     }

@@ -10,7 +10,8 @@ use firstcome_storage::query::ReadView;
 const FAILING_MS: i64 = 3_600_000;
 
 /// Returns an alarm text that lists each webhook which has failed for an hour, or was disabled for
-/// its failures or a 410 response. URLs are left out, because they may contain a token.
+/// its failures or a 410 response. URLs are left out, because they may contain a token. Returns
+/// `None` if there is no such webhook.
 pub(crate) fn failing(rows: &ReadView, now: Millis) -> Option<String> {
     let fault = |webhook: &Webhook| match webhook.disabled {
         Some(DisabledBy::Staff) => None,

@@ -57,7 +57,8 @@ fn missing() -> Response {
     invalid(404, Some("resource_missing"), None)
 }
 
-/// The row of [`ENDPOINTS`] that a request matches.
+/// Returns the endpoint pattern that a request matches and the names of its known parameters,
+/// separated by whitespace; `None` if no row of [`ENDPOINTS`] matches.
 fn find_endpoint(request: &Request) -> Option<(&'static str, &'static str)> {
     ENDPOINTS.into_iter().find(|(endpoint, _)| request.matches(endpoint))
 }
@@ -293,8 +294,9 @@ impl Stripe {
         Ok(self.changed(id, "payment_intent.succeeded"))
     }
 
-    /// Cancels an intent whose money has not been taken, as the API and the dashboard do. Fails if
-    /// the intent is unknown, has succeeded or is already canceled.
+    /// Cancels an intent whose money has not been taken, as the API and the dashboard do. Publishes
+    /// the event, and returns the intent. Fails if the intent is unknown, has succeeded or is
+    /// already canceled.
     pub fn cancel(&mut self, id: &str) -> Result<Value, Response> {
         let intent = self.intents.get_mut(id).ok_or_else(missing)?;
         if matches!(intent.status, "succeeded" | "canceled") {

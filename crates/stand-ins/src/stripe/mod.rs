@@ -128,7 +128,7 @@ pub fn intent_of(client_secret: &str) -> &str {
     client_secret.split_once("_secret_").unwrap_or_default().0
 }
 
-/// The `Stripe-Signature` of a webhook.
+/// Returns the `Stripe-Signature` header value for a webhook sent at the Unix time `seconds`.
 pub fn signature(seconds: i64, body: &str, secret: &str) -> String {
     let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).expect("any length");
     mac.update(format!("{seconds}.{body}").as_bytes());
@@ -138,7 +138,7 @@ pub fn signature(seconds: i64, body: &str, secret: &str) -> String {
 impl Stripe {
     /// Simulates the bank's authorization: moves the intent to `requires_capture`, creates its
     /// charge and publishes the events. Returns `false` and does nothing unless it awaited a
-    /// payment method.
+    /// payment method. Panics if the intent is unknown or would be captured automatically.
     pub fn authorize(&mut self, id: &str) -> bool {
         let intent = self.intents.get_mut(id).expect("a known intent");
         if intent.status != "requires_payment_method" {
@@ -166,7 +166,8 @@ impl Stripe {
         refunds.filter(|it| !matches!(it.status, "failed" | "canceled")).map(|it| it.amount).sum()
     }
 
-    /// Simulates a refund of an intent that the seller makes in Stripe's dashboard.
+    /// Simulates a refund of an intent that the seller makes in Stripe's dashboard, and publishes
+    /// the events. Checks neither the amount nor the intent's status.
     pub fn refund_in_dashboard(&mut self, id: &str, amount: i64) {
         self.add_refund(id, amount, json!({}));
     }
@@ -184,7 +185,8 @@ impl Stripe {
         refund
     }
 
-    /// The `nth` refund of the account becomes `succeeded`, `failed` or `canceled`.
+    /// Sets the status of the account's `nth` refund, counted from 0, to `succeeded`, `failed` or
+    /// `canceled`, and publishes the events.
     pub fn end_refund(&mut self, nth: usize, status: &'static str) {
         self.refunds[nth].status = status;
         let refund = self.refund_json(nth);
@@ -195,7 +197,8 @@ impl Stripe {
         }
     }
 
-    /// The buyer disputes a charge, or the dispute gets another status.
+    /// Opens a dispute with `status` on the charge of the intent `id`, or changes the status of its
+    /// existing dispute. Publishes the matching event.
     pub fn dispute(&mut self, id: &str, status: &'static str) {
         let known = self.disputes.get(id).map(|dispute| dispute.created);
         let created = known.unwrap_or(self.now);

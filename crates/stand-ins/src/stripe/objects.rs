@@ -186,7 +186,7 @@ impl Stripe {
     }
 }
 
-/// The first page of a list.
+/// Builds a Stripe list object from the first `limit` items, with `has_more` set if any remain.
 pub(super) fn page(mut all: impl Iterator<Item = Value>, limit: usize, url: &str) -> Value {
     let data: Vec<_> = all.by_ref().take(limit).collect();
     json!({ "object": "list", "url": url, "data": data, "has_more": all.next().is_some() })

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use crate::request::Request;
 
 /// Parses the parameters in the query and in the body into nested JSON. Of two that conflict, the
-/// later one counts, but array items are appended whatever their index.
+/// later one counts, but array items are appended whatever their index. Numbers and booleans get
+/// their JSON types, except in `metadata` and `description`.
 pub fn of(request: &Request) -> Value {
     let mut params = json!({});
     let texts = [&request.query, &request.body];

@@ -88,7 +88,8 @@ impl Toss {
         Some(key)
     }
 
-    /// The payment with this key. Changing it records no transaction and no event.
+    /// Returns the payment with this key, and panics if there is none. Changing it records no
+    /// transaction and no event.
     pub fn payment(&mut self, key: &str) -> &mut Payment {
         self.payments.get_mut(key).expect("a known payment")
     }
@@ -110,8 +111,9 @@ impl Toss {
         self.transact(key, "DONE", amount);
     }
 
-    /// Gives money back, as the API and the dashboard do. A payment that was canceled in parts stays
-    /// `PARTIAL_CANCELED` when its balance reaches 0.
+    /// Refunds `amount` of a payment, as the API and the dashboard do, and records the transaction
+    /// and its event. Does not check the amount against the balance. A payment that was canceled in
+    /// parts stays `PARTIAL_CANCELED` when its balance reaches 0.
     pub fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
         let (now, transaction) = (korean_time(self.now), self.next_transaction());
         let payment = self.payment(key);

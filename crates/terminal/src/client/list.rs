@@ -4,7 +4,7 @@ use firstcome_api_types::list::List;
 
 use crate::output::table_of;
 
-/// Formats a page as a table, followed by a hint on how to get the next page.
+/// Formats a page as a table, followed by a hint on how to get the next page, if there is one.
 pub fn page_table<T>(page: &List<T>, headers: &[&str], row: impl Fn(&T) -> Vec<String>) -> String {
     table_of(&page.data, headers, row) + &next_page(page.next_cursor.as_deref())
 }

@@ -54,8 +54,8 @@ impl Bridge {
 
     /// Asks the bridge to open, close, flag or read the external order of a payment link, as
     /// `request.call` says, and returns that order's state. `Release` is sent as a read with
-    /// `release: true`. With `stays_open_for_transfer`, an order that awaits a bank transfer is not
-    /// closed.
+    /// `release: true`. With `stays_open_for_transfer`, `Close` reads the order first, and closes
+    /// it only if it is open and does not await a bank transfer.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
         // is read first, and closed only if it is plainly open.
@@ -75,8 +75,9 @@ impl Bridge {
     }
 
     /// Posts `action`, such as `open` or `read`, for a payment link to the bridge, and returns the
-    /// external order's state and payment URL. A 422 gives `Answer::NONE`, unless the order is
-    /// known to exist. Unexpected responses are recorded as incidents.
+    /// external order's state and payment URL. A 422 is an error if the order is known to exist,
+    /// and gives `Answer::NONE` otherwise. An unknown state is an error too. Unexpected responses
+    /// are recorded as incidents.
     async fn send_action(
         &self,
         action: &str,
@@ -159,8 +160,9 @@ impl Bridge {
         Ok(report)
     }
 
-    /// Creates a test order through the bridge, and closes it again. Adds problems with its total
-    /// or its payment URL to `report`.
+    /// Creates a test order through the bridge, and closes it again. Adds a finding to `report` if
+    /// the bridge refuses the order or its total or payment URL is wrong, and a warning if the
+    /// order could not be closed.
     async fn test_order(
         &self,
         permit: &Permit<'_>,

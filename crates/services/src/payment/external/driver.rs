@@ -175,8 +175,8 @@ impl Answer {
     };
 }
 
-/// Returns the system time in milliseconds since 1970. Log time would not do, because the other
-/// shop does not follow the test clock.
+/// Returns the system time in milliseconds since 1970, rounded down to a whole second. Log time
+/// would not do, because the other shop does not follow the test clock.
 pub(super) fn now_ms() -> i64 {
     i64::try_from(access::now()).unwrap_or_default().saturating_mul(1_000)
 }

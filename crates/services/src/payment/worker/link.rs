@@ -28,7 +28,9 @@ const NOT_READY: CallError = CallError::refused("not_ready");
 impl ProviderCall<'_> {
     /// Creates, reads or changes the external shop's order for the payment link `number`, as `call`
     /// says, and returns the report to propose. A poll that finds no change schedules the next poll
-    /// instead. A wrong total records an incident, and makes the same cart fail for a while.
+    /// instead. A wrong total records an incident, and makes the same cart fail for a while. A call
+    /// that may change the external order is first recorded in the log. If that fails, or this node
+    /// no longer leads, nothing is sent and the result is `Next::Nothing`.
     pub(super) async fn link(&self, number: u32, call: LinkCall) -> Result<Next, CallError> {
         let shop = self
             .other_shop
@@ -115,7 +117,7 @@ impl ProviderCall<'_> {
 
     /// Returns whether the state `seen` in the other shop is already recorded for the link, so that
     /// no log entry is needed. With `Feature::ComparedStates`, the order's review flag must be up
-    /// to date too.
+    /// to date too, and the total must be unchanged unless the external order is closed.
     fn is_known(&self, link: &PaymentLink, seen: &ExternalOrderState) -> bool {
         let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
         // The review of an order from level 4 may be missing or out of date.

@@ -195,7 +195,8 @@ impl Client {
         Some(self.session.as_mut()?.get_mut().session.user_id.clone())
     }
 
-    /// Removes the client's login session from the session file.
+    /// Removes the client's login session from the session file. The session is not ended on the
+    /// server. Does nothing if the client has no session.
     pub fn forget_session(self) -> anyhow::Result<()> {
         let stored = self.session.map(Mutex::into_inner);
         stored.map_or(Ok(()), |stored| stored.file.remove(&stored.url))
@@ -239,10 +240,15 @@ impl Client {
         }
     }
 
-    /// Sends a request, and returns the response whatever its status. If the request would
-    /// intervene in a draw and the client is set to ask, prompts the user and resends it. Without a
-    /// response it fails: with exit code 1 if nothing was changed, with 2 if the request may have
-    /// been executed.
+    /// Sends a request, and returns the response whatever its status. Gives a JSON `POST` an
+    /// idempotency key, tries other nodes if one cannot be reached, and renews an expired login.
+    /// Some requests fall back to the master key if the login cannot be renewed or checked.
+    ///
+    /// If the request would intervene in a draw and the client is set to ask, resends it with the
+    /// intervention allowed. On a terminal and without `--json`, the user must confirm that first.
+    ///
+    /// Without a response it fails: with exit code 1 if nothing was changed, with 2 if the request
+    /// may have been executed.
     pub async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
         let mut request = keyed(request);
         request.refuses_interventions =
@@ -391,8 +397,10 @@ impl Client {
         }
     }
 
-    /// Streams the body of a response to `take`, chunk by chunk, and fails if it is cut off.
-    /// Returns the revision at which the node read the data, if the response states it.
+    /// Streams the body of a response to `take`, chunk by chunk, after renewing an expired login.
+    /// Fails if the status is not a success, or the body is cut off. The timeout applies to each
+    /// chunk, not to the whole download. Returns the revision at which the node read the data, if
+    /// the response states it.
     pub async fn download(
         &self,
         request: Request<Document>,

@@ -43,7 +43,8 @@ impl Client {
     }
 
     /// Returns whether the `new` login session replaces the `old` one: both belong to the same
-    /// cluster, and the new one is valid at the old one's URL.
+    /// cluster, and the new one is valid at the old one's URL. Asks the nodes for proof, and
+    /// returns `false` if they cannot give it.
     pub async fn supersedes(&self, new: &StoredSession, old: &StoredSession) -> bool {
         let Some(here) = self.nodes.get(self.current.load(Ordering::Relaxed)) else { return false };
         self.ask_proof(here, old).await == Ok(true)

@@ -100,7 +100,7 @@ impl WooCommerce {
     }
 
     /// Checks the shop's currency, tax and payment method settings against the sale, and adds
-    /// problems to `report`.
+    /// problems to `report`. Tax and payment method settings that cannot be read are skipped.
     async fn test_settings(
         &self,
         permit: &Permit<'_>,
@@ -137,7 +137,8 @@ impl WooCommerce {
     }
 
     /// Checks the product behind each SKU of the sale, and adds problems to `report`. Returns
-    /// whether every SKU names exactly one product that can be ordered.
+    /// whether every SKU names exactly one product that can be ordered. Other problems, such as low
+    /// stock or a product that is on public sale there, do not make the result `false`.
     async fn test_products(
         &self,
         permit: &Permit<'_>,
@@ -186,7 +187,7 @@ impl WooCommerce {
     }
 
     /// Creates a real order, checks its total and its payment page, and deletes it again. Adds
-    /// problems to `report`.
+    /// problems to `report`. A failed deletion is only a warning.
     async fn test_order(
         &self,
         permit: &Permit<'_>,
@@ -216,8 +217,9 @@ impl WooCommerce {
         Ok(())
     }
 
-    /// Fetches an order's payment page without credentials, as a buyer would. Returns the code of a
-    /// finding, or `None` if the page shows the payment form.
+    /// Fetches an order's payment page without credentials and follows redirects, as a buyer would.
+    /// Returns `None` if the page shows the payment form, the finding code `coming_soon` if it is a
+    /// placeholder, and otherwise `pay_page_unusable`, also if the request fails.
     async fn fault_of_pay_page(
         &self,
         permit: &Permit<'_>,

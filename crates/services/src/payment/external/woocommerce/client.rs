@@ -88,7 +88,7 @@ impl Client {
 
     /// Sends a `GET` to an API route. If the reply is a redirect, or a 200 or 404 without JSON,
     /// retries with the other URL style (`/wp-json` or `?rest_route=`), and remembers the style
-    /// that works.
+    /// that works. A 4xx response with a JSON body is returned for the caller to inspect.
     pub(super) async fn read(
         &self,
         permit: &Permit<'_>,
@@ -214,7 +214,9 @@ impl Client {
     }
 
     /// Parses an HTTP reply as an API response. A body without JSON, a redirect and a 5xx are
-    /// errors.
+    /// errors. Also remembers a redirect's target. A body without JSON is recorded as an incident:
+    /// a refused key for a 401 or 403, or else an unreadable reply, which the next readable one
+    /// clears.
     fn response(&self, reply: &Reply) -> Result<Response, CallError> {
         let (status, notes) = (reply.status, &self.http.notes);
         if status.is_server_error() {

@@ -50,7 +50,7 @@ impl Product {
 impl WooCommerce {
     /// Creates a pending `WooCommerce` order for a cart. `marker` is stored as `created_via`, by
     /// which the order is found again. The buyer's e-mail address is left out if the shop rejects
-    /// it.
+    /// it. Fails unless each SKU names exactly one product that can be ordered.
     pub(super) async fn create(
         &self,
         permit: &Permit<'_>,
@@ -103,8 +103,9 @@ impl WooCommerce {
         if class["value"] == "inherit" { of_goods } else { own }
     }
 
-    /// Builds the order's `line_items`, with product ids and net prices. Fails unless each SKU
-    /// names exactly one product that can be ordered.
+    /// Builds the order's `line_items`, with net prices and the product ids that it looks up in the
+    /// shop. Records an incident and fails unless each SKU names exactly one product that can be
+    /// ordered.
     async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
         let mut items = Vec::new();
         for line in &cart.lines {
@@ -129,7 +130,8 @@ impl WooCommerce {
         Ok(items)
     }
 
-    /// Converts a delivery address to the JSON form that `WooCommerce` uses.
+    /// Converts a delivery address to the JSON form that `WooCommerce` uses. May call the shop to
+    /// look up the region's state code, and keeps the region as typed if none is found.
     async fn address(&self, permit: &Permit<'_>, it: &DeliveryAddress) -> Value {
         let (first, last) = it.recipient.rsplit_once(' ').unwrap_or((&it.recipient, ""));
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
@@ -162,8 +164,8 @@ impl WooCommerce {
         Some(self.states.lock().get(country)?.iter().find(is_it)?["code"].as_str()?.to_owned())
     }
 
-    /// Returns the products and variations with a SKU. A cached result is used if it is younger
-    /// than `age_max`.
+    /// Fetches and caches the products and variations whose SKU is `sku`, ignoring case. A cached
+    /// result is used if it is younger than `age_max`. An empty SKU matches nothing.
     pub(super) async fn products(
         &self,
         permit: &Permit<'_>,

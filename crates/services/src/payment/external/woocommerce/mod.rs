@@ -55,7 +55,9 @@ impl WooCommerce {
 
     /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
     /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order.
-    /// `Open` reuses an existing order.
+    /// `Open` reuses an existing order. `Close` leaves a paid order alone, `Flag` a closed one, and
+    /// `Release` one that is not on hold. A custom status that does not show whether the order is
+    /// paid is recorded as an incident.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let LinkRequest { permit, call, order, link, .. } = *request;
         let found = match (self.find(request).await?, call) {
