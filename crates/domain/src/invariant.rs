@@ -461,7 +461,8 @@ impl Check {
     }
 
     /// Records a violation of invariant W3 unless a draw report's counts match its places and,
-    /// while the draw is serving entrants, its free units match the pool.
+    /// while the draw is serving entrants, its free units match the pool. Removes the sale's places
+    /// from the tally in `self.fates`.
     fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
             PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));

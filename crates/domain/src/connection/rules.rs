@@ -56,7 +56,7 @@ impl Rule for ConnectionRemove {
 
 /// Finishes a change of a service's connection settings, and mails the active admins who are not in
 /// `told`. For a payment provider, also deletes its recorded failures, which would keep it from
-/// being offered.
+/// being offered. Returns `Done::Noted` with the service's name.
 fn changed<V: View>(draft: &mut Draft<'_, V>, service: Service, told: &[UserId]) -> Done {
     if let Some(all) = draft.get::<Incidents>(()) {
         let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());

@@ -69,7 +69,8 @@ pub(super) fn of(order: &Order, notice: Notice) -> Cap {
 }
 
 /// Checks whether the mail about this change of an order counts towards the buyer's daily mail
-/// limit.
+/// limit. Reminders, return requests, mails about the address or total, and further withdrawals
+/// without a refund count. Mails about moved money, or that only staff can cause, do not.
 fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
     match change {
         OrderNotice::AddressChanged

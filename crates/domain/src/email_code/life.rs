@@ -13,7 +13,8 @@ use crate::view::View;
 const KEY_MIN: EmailCodeKey = (0, [0; 32]);
 const KEY_MAX: EmailCodeKey = (u8::MAX, [u8::MAX; 32]);
 
-/// Returns whether the mail of any valid code in `row` is still waiting in the outbox.
+/// Returns whether the mail of any valid code in `row` is still waiting in the outbox. A mail that
+/// has failed for good or is past its deadline does not count.
 pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -> bool {
     let now = draft.now();
     let mut mails = row.codes.iter().filter(|code| code.is_live(now)).filter_map(|code| code.mail);
@@ -27,7 +28,7 @@ pub(crate) fn any_unsent(view: &impl View) -> bool {
 }
 
 /// Makes the code whose mail was sent at `at` expire ten minutes after that, unless it expires
-/// sooner anyway. Does nothing if the mail has no code.
+/// sooner anyway. The code no longer counts as unsent. Does nothing if the mail has no code.
 pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis) {
     let (first, last) = ((mail_index_key(mail), KEY_MIN), (mail_index_key(mail), KEY_MAX));
     for (_, key) in draft.base().scan::<IssuedCodesByMail>(first, last, usize::MAX) {

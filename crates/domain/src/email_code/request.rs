@@ -71,7 +71,8 @@ pub(crate) fn request_for<V: View>(
 
 impl Sends {
     /// Returns the counters after one more request for a code. Refuses a request that comes too
-    /// soon after the last one, or exceeds the limit.
+    /// soon after the last one, or exceeds the limit. The count starts again once the limit's
+    /// period has ended.
     fn next(before: Option<Self>, now: Millis) -> Result<Self, Refusal> {
         let first = Self { last_at: now, counted_from: now, count: 1 };
         let Some(before) = before else { return Ok(first) };
@@ -98,8 +99,9 @@ struct Request<'c> {
 }
 
 impl Request<'_> {
-    /// Checks whether the code should be mailed, given its purpose and the account, if any, that
-    /// has the address.
+    /// Checks whether the code should be mailed. A sign-up or e-mail change needs an address
+    /// without an account, and a password reset an active account. A sign-in needs either no
+    /// account or one that may sign in by code. A withdrawal code is always mailed.
     fn is_sent(&self) -> bool {
         let owner = self.owner.as_deref();
         match self.command.purpose {
@@ -117,7 +119,8 @@ impl Request<'_> {
         self.command.purpose == CodePurpose::SignIn && self.owner.is_some() && self.is_sent()
     }
 
-    /// Returns the notice, if any, that the account's owner gets when the code is not sent.
+    /// Returns the notice, if any, that the account's owner gets when the code is not sent. That is
+    /// `AlreadyRegistered` for a sign-up or e-mail change, and `UsePassword` for a sign-in.
     const fn notice(&self) -> Option<Notice> {
         match self.command.purpose {
             CodePurpose::SignUp | CodePurpose::EmailChange => Some(Notice::AlreadyRegistered),
@@ -149,7 +152,8 @@ impl Request<'_> {
     /// Stores the new code and queues its mail, unless an earlier code is still unsent or the
     /// address has reached its rate limit. Earlier codes stay valid. If the address must not get a
     /// code, no usable code is stored, and its owner may get a notice instead. `is_counted` says
-    /// whether the request counted towards the mailbox's limit.
+    /// whether the request counted towards the mailbox's limit, in which case its time is recorded
+    /// even if an earlier code is unsent.
     fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
         let (command, now, before) = (self.command, draft.now(), self.issued(draft));
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {

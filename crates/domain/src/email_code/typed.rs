@@ -72,8 +72,9 @@ impl TypedCode {
         Err(Refusal::CodeInvalid)
     }
 
-    /// Expires the stored code that matches the entered one, so that it cannot be used again. Its
-    /// row stays, because it holds the rate limit counters.
+    /// Expires the stored code that matches the entered one, so that it cannot be used again, and
+    /// cancels its mail if that is still unsent. The code's row stays, because it holds the rate
+    /// limit counters.
     pub(crate) fn use_up<V: View>(&self, draft: &mut Draft<'_, V>) {
         let now = draft.now();
         let old = draft.get::<EmailCode>(self.counted);

@@ -76,7 +76,7 @@ impl Image {
     }
 }
 
-/// Returns the numbers of the chunks of a file of this length.
+/// Returns the range of chunk numbers, counted from 0, of an image file that is `bytes` long.
 pub(super) fn chunk_numbers(bytes: u32) -> Range<u8> {
     let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
     0..u8::try_from(bytes.div_ceil(CHUNK_BYTES)).unwrap_or(u8::MAX)

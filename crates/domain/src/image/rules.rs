@@ -130,7 +130,8 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
     draft.delete::<Image>(image.id);
 }
 
-/// Deletes the resized copies of a picture, with their chunks.
+/// Deletes the resized copies of a picture, with their chunks. Does nothing without
+/// `Feature::PictureSizes`.
 fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
     if !draft.has(Feature::PictureSizes) {
         return;
@@ -158,7 +159,8 @@ pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
 
-/// Returns whether the upload has every chunk of a file of this length.
+/// Returns whether the upload has exactly the chunks of a file that is `bytes` long, and their
+/// sizes add up to that length.
 pub(super) fn is_complete(upload: &ImageUpload, bytes: u32) -> bool {
     let stored = upload.chunks.iter().fold(0_u32, |sum, (_, bytes)| sum.saturating_add(*bytes));
     stored == bytes && upload.chunks.iter().map(|(number, _)| *number).eq(chunk_numbers(bytes))

@@ -65,7 +65,8 @@ impl SizeFile {
 }
 
 impl ImageSizes {
-    /// Returns whether another attempt to resize the picture may begin now.
+    /// Returns whether another attempt to resize the picture may begin now: a retry is scheduled
+    /// and due, and the attempts are not used up.
     pub fn may_retry(&self, now: Millis) -> bool {
         self.attempts < ATTEMPTS_MAX && self.retry_at.is_some_and(|at| at <= now)
     }

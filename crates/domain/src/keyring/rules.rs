@@ -224,7 +224,8 @@ impl Rule for ClusterKeysStep {
 }
 
 /// Advances a key by one step of a rotation. A `Next` key becomes active. An active key starts
-/// retiring, and is kept for as long as sessions or codes may need it.
+/// retiring, and is kept for as long as sessions or codes may need it. A key that is already
+/// retiring is left unchanged.
 fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis) {
     (kept.state, kept.until) = match kept.state {
         KeyState::Next => (KeyState::Active, None),

@@ -67,6 +67,7 @@ fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
 }
 
 /// Checks whether this kind of notice also applies to the paid orders of a sale that has closed.
+/// Only notices about the shipping date and the cancellation deadline do.
 const fn is_for_orders(content: &Content) -> bool {
     matches!(content, Content::ShipsFrom | Content::CancelUntil)
 }

@@ -84,7 +84,12 @@ pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
 }
 
 impl Mailing {
-    /// Returns whether the mailing goes to the customer of an order that has a line from this pool.
+    /// Returns whether the mailing goes to the order's customer because of its line from `pool`;
+    /// false if it has no such line. A call-off, or a message to its customers, needs a line that
+    /// the call-off affected. Changed terms need an unpaid order, and changed fees one that also
+    /// lacks an address. A new shipping day needs an outstanding line whose day has changed since
+    /// it was ordered. Any other mailing needs a customer who holds or has bought units of the
+    /// line.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
         let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
         if matches!(self.content, Content::CalledOff(_)) {

@@ -106,9 +106,9 @@ impl Rule for OrderAddressSet {
 }
 
 /// Mails the bank details to the buyer and sets the order's `is_transfer_asked`, if the shop takes
-/// transfers and the order is binding, still lacks money and is not paid in the other shop. Does
-/// nothing without `Feature::Transfers`. `is_first` selects the first request for payment;
-/// otherwise the mail says that the total has changed.
+/// transfers and the order awaits payment, is binding, still lacks money and is not paid in the
+/// other shop. Does nothing without `Feature::Transfers`. `is_first` selects the first request for
+/// payment; otherwise the mail says that the total has changed.
 pub(super) fn ask_for_transfer<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,

@@ -34,8 +34,9 @@ pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> b
 }
 
 /// Records that the order has arrived now, restarts its return and withdrawal periods without
-/// shortening them, and mails the buyer. Reopens an order that a timer had confirmed. An order with
-/// an open return request keeps its status, and its buyer gets no delivery mail.
+/// shortening them, publishes an event, and mails the buyer. Reopens an order that a timer had
+/// confirmed. An order with an open return request keeps its status, and its buyer gets no delivery
+/// mail.
 pub(super) fn report<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.extra.is_confirmed_unreported = false;
     let mut arrived = Order { status: Status::Delivered, entered_at: draft.now(), ..order.clone() };

@@ -64,7 +64,7 @@ pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
 }
 
 /// Cancels an order that was marked as paid although the money never arrived. Releases its units,
-/// clears its payment time, and records staff as the cause.
+/// clears its payment time, records staff as the cause, publishes the event and notifies the buyer.
 pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::ByStaff);
     release_units(draft, &mut order, Reason::Cancel);

@@ -5,7 +5,8 @@ use super::row::{Line, Order, Status};
 use crate::kernel::date::Date;
 
 impl Order {
-    /// Returns the units of a line that the customer holds or has bought.
+    /// Returns the units of a line that the customer still holds or has bought, not counting
+    /// refunded ones. Returns 0 if the order has failed, expired, or been canceled or returned.
     pub const fn units_of(&self, line: &Line) -> u32 {
         let has_units = self.is_unshipped() || self.status.is_sold();
         if has_units { line.units_left() } else { 0 }
@@ -47,14 +48,15 @@ impl Order {
         self.needs_shipping() && !self.is_external()
     }
 
-    /// Returns the first day on which the order may ship, or `None` if its parcel has no pre-order
-    /// line.
+    /// Returns the first day on which the order may ship, which is the latest such day of the lines
+    /// left in its parcel. Returns `None` if none of them is a pre-order.
     pub fn ships_from(&self) -> Option<Date> {
         let parcel = self.lines_left().filter(|line| !line.extra.no_shipping);
         parcel.filter_map(|line| line.extra.ships_from).max()
     }
 
-    /// Checks whether the order's first shipping day is later than `day`.
+    /// Checks whether the order's first shipping day is later than `day`. False if the order has no
+    /// such day.
     pub fn is_pre_order_on(&self, day: Date) -> bool {
         self.ships_from().is_some_and(|first| day < first)
     }

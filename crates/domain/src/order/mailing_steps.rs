@@ -47,7 +47,8 @@ pub(crate) fn call_off<V: View>(
     true
 }
 
-/// Retries the failed refunds of an order. Returns whether it requested any new refund.
+/// Retries the failed refunds of an order. Returns whether it requested any new refund. Does
+/// nothing if that would exceed `REFUNDS_MAX`.
 pub(crate) fn retry_refunds<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }

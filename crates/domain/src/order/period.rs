@@ -23,7 +23,7 @@ pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bo
 
 /// Records the withdrawal period of a delivered order, if withdrawal is offered, and extends the
 /// order's timer to the end of that period. The timer never moves to an earlier time. Does nothing
-/// without `Feature::LegalPeriods`.
+/// in any other status, or without `Feature::LegalPeriods`.
 pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if order.status == Status::Delivered
         && draft.has(Feature::LegalPeriods)
@@ -61,8 +61,9 @@ pub(super) fn end<V: View>(
     end_of_last_day(arrived_at, window_ms, offset_at).max(arrived_at.plus(window_ms))
 }
 
-/// Returns the local midnight that ends the last day of the window. A last day on a weekend moves
-/// to Monday. `offset_at` gives the UTC offset at an instant, in milliseconds.
+/// Returns the local midnight that ends the last day of a withdrawal period that lasts `window_ms`
+/// from `arrived_at`. A last day on a weekend moves to Monday. `offset_at` gives the UTC offset at
+/// an instant, in milliseconds.
 fn end_of_last_day(
     arrived_at: Millis,
     window_ms: i64,

@@ -99,7 +99,8 @@ fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
 
 /// Places an ended order again under `id`, marks the old one as reinstated, and returns the new
 /// one. Sends no mail, because the caller is about to pay it with bank transfers. `earlier` is the
-/// money taken out of the ended order, which is credited to the new one.
+/// money taken out of the ended order, which is credited to the new one. The caller must write the
+/// returned order.
 pub(crate) fn place_with_money<V: View>(
     draft: &mut Draft<'_, V>,
     ended: Order,
@@ -119,7 +120,9 @@ pub(crate) fn place_with_money<V: View>(
 }
 
 /// Checks that an ended order can be reinstated under the new `id`, and returns the product and the
-/// sale of each of its lines.
+/// sale of each of its lines. Refuses if the order was reinstated already, `id` is in use, one of
+/// its sales was called off, or a new order would be refused, for example for lack of stock or
+/// because of the customer's limits.
 pub(crate) fn offers<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -139,7 +142,8 @@ pub(crate) fn offers<V: View>(
 
 /// Places a new order with the lines, prices and address of one that has ended. It awaits payment,
 /// except that a free order may be paid at once. If a line's sale has closed, its units come from
-/// the product's general stock.
+/// the product's general stock. As with any new order, this holds the units, takes a use of the
+/// access code, and may mail the buyer.
 pub(crate) fn place_again<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -194,8 +198,8 @@ pub(crate) fn place_again<V: View>(
     place(draft, placement)
 }
 
-/// Records on an order that has ended which order took its place. If it was closed in the external
-/// shop, its draw places no longer count as closed there.
+/// Records on an order that has ended which order took its place, and publishes an event. If it was
+/// closed in the external shop, its draw places no longer count as closed there.
 pub(crate) fn link<V: View>(draft: &mut Draft<'_, V>, mut ended: Order, id: OrderId) {
     if ended.payment.was_closed_there() {
         places::count_closed_elsewhere(draft, &ended, -1);

@@ -128,7 +128,8 @@ pub(super) fn include<V: View>(
 }
 
 /// Drops the order's return request if all its units have been refunded in another way, and
-/// restores the order's earlier status and deadline.
+/// restores the order's earlier status and deadline. A deadline that has passed becomes due at
+/// once. The caller must write the order.
 pub(super) fn end_if_empty<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let is_empty = order.lines.iter().all(|line| line.returning_units() == 0);
     if is_empty && undo_request(draft, order).is_ok() {

@@ -123,7 +123,8 @@ impl Order {
         if self.paid_at().is_some() { taxed(&self.gross(), &self.waived()) } else { Taxed::new() }
     }
 
-    /// Returns the paid amount less the refunds that have not failed, by tax rate.
+    /// Returns the paid amount less the refunds that have not failed, and its tax, by tax rate.
+    /// Empty if the order was never paid.
     pub(crate) fn kept_by_rate(&self) -> Taxed {
         let standing =
             self.refund_parts().into_iter().rfind(|it| it.status != RefundStatus::Failed);
@@ -169,7 +170,8 @@ impl Order {
     }
 
     /// Splits each refund of the order across the tax rates. Skips refunds of late and duplicate
-    /// payments.
+    /// payments. Failed refunds are listed, but do not reduce what is left for later ones. Empty if
+    /// the order was never paid.
     fn refund_parts(&self) -> Vec<RefundPart> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());

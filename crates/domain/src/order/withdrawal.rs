@@ -75,7 +75,9 @@ impl OrderWithdraw {
     /// Records the buyer's legal withdrawal from `units` (one count per line) as made at `at`. That
     /// cancels the order, refunds the units, requests their return, or leaves the decision to
     /// staff. If the order has `WITHDRAWALS_MAX` withdrawals already, this replaces the last. Mails
-    /// an acknowledgement, except for a mere repeat once `Feature::LegalPeriods` is on.
+    /// an acknowledgement, except for a mere repeat once `Feature::LegalPeriods` is on. Publishes
+    /// an event, and if staff entered the withdrawal, notes that in the report of any draw in which
+    /// the units were won.
     pub(super) fn record<V: View>(
         &self,
         draft: &mut Draft<'_, V>,
@@ -143,7 +145,10 @@ fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -
 }
 
 /// Decides whether a withdrawal made at `at` cancels the order, refunds `units`, requests their
-/// return, or is left to staff.
+/// return, or is left to staff. An unpaid order is canceled, and units that are already being
+/// returned stay so. Otherwise staff decide if the withdrawal is late or includes a final sale.
+/// Units that have left the shop must be returned. If none have left, they are refunded, except
+/// that staff decide if a shipping label may exist or the order has too many refunds.
 fn effect_of<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -205,6 +210,8 @@ pub(super) fn require_refund_within_limit<V: View>(
 }
 
 /// Carries out the `effect` of a withdrawal on `units` (one count per line), and stores the order.
+/// That cancels the order, refunds the units, requests their return, or marks them for a decision
+/// by staff.
 fn apply<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -77,7 +77,7 @@ impl Balance {
     }
 
     /// Returns when the sum of the transfers first reached `amount`, going by their dates of
-    /// arrival, or `None` if it never did.
+    /// arrival, or `None` if it never did. Reversed transfers do not count.
     pub(super) fn reached_at(&self, amount: i64) -> Option<Millis> {
         let sum_until = |at| {
             self.standing()

@@ -52,7 +52,10 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-/// Returns the delay before the order's next call to its payment provider or the external shop.
+/// Returns the delay before the order's next call to its payment provider or the external shop. A
+/// poll waits `FIRST_POLL_MS`, a new payment link waits `NEW_LINK_MS` for each failed one, and the
+/// last read of a closed link waits until the grace period ends (negative if it has). Other calls
+/// get 0.
 fn pause_ms<V: View>(draft: &Draft<'_, V>, order: &Order) -> i64 {
     let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
     let next = order.payment.next_call();

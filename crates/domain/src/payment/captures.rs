@@ -71,8 +71,9 @@ pub(super) fn add_from_balance<V: View>(
     position
 }
 
-/// Records that `amount` of the order's bank transfers must be refunded, and returns the position
-/// of the capture that it adds for that money.
+/// Adds a capture for `amount` of the order's bank transfers, requests its refund, publishes the
+/// event, and returns the capture's position. Sets the payment to `RefundPending`, unless an
+/// earlier capture keeps it `Paid`.
 pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) -> u32 {
     let position = add_from_balance(draft, order, amount, RefundState::Pending);
     announce_unwanted(draft, order, amount);
@@ -80,7 +81,7 @@ pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: 
 }
 
 /// Empties the order's deposit (bank transfers not used to pay it), and requests a refund of that
-/// money. Call it when an order stops being unpaid.
+/// money. Does nothing if there is no deposit. Call it when an order stops being unpaid.
 pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     let deposit = order.payment.deposit();
     if deposit > 0 {

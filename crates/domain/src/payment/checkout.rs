@@ -179,7 +179,8 @@ pub(crate) fn require_address(order: &Order) -> Result<(), Refusal> {
     if waits { Err(Refusal::AddressRequired) } else { Ok(()) }
 }
 
-/// Refuses while a provider is taking the money.
+/// Refuses with `PaymentInProgress` while the order's payment is `Confirming`, that is, while a
+/// provider is taking the money.
 pub(crate) fn require_idle(order: &Order) -> Result<(), Refusal> {
     let is_idle = order.payment.status != PaymentStatus::Confirming;
     if is_idle { Ok(()) } else { Err(Refusal::PaymentInProgress) }

@@ -31,8 +31,9 @@ use crate::view::View;
 const UNASKED_LINKS_MAX: usize = 2;
 
 /// Records the external shop's report about a payment link, and pays, confirms or ends the order,
-/// or opens a review, accordingly. Refuses an unknown link. Ignores the report of a call that is no
-/// longer the current one, unless `applies_when_stale` accepts it.
+/// or opens a review, accordingly. May also extend the deadline for a bank transfer, and mail the
+/// buyer about that or about a late payment. Refuses an unknown link. Ignores the report of a call
+/// that is no longer the current one, unless `applies_when_stale` accepts it.
 pub(super) fn apply<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -226,7 +227,8 @@ fn store_link(order: &mut Order, number: u32, link: PaymentLink, before: Phase) 
 }
 
 /// Marks the order as paid through its payment link, clears any dispute about the total, and
-/// updates its review.
+/// updates its review. Sells the held units, starts to close the other links, and may confirm the
+/// order if the external shop has shipped it already.
 fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -236,7 +238,7 @@ fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
 }
 
 /// Marks link `number` as paid in time but for a different total. The order then keeps its units
-/// until staff decide, unless it was canceled here.
+/// until staff decide, unless it was canceled here. Also drops the buyer's request for a new link.
 fn dispute(order: &mut Order, number: u32) {
     order.payment.extra.comparison.get_or_insert_default().disputed_link = Some(number);
     if let Some(external) = &mut order.payment.extra.external {

@@ -42,7 +42,8 @@ pub(super) fn receive<V: View>(
 
 /// Applies `amount` of an already recorded transfer to the order. An unpaid order adds it to its
 /// deposit, and is paid once that covers the total, unless it still lacks an address. For any other
-/// order, the money first pays what staff had waived, and the rest must be refunded.
+/// order, the money first pays what staff had waived, and the rest must be refunded. Stores the
+/// order and notifies the buyer, unless all the money went to a waived amount.
 pub(super) fn allocate<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -71,7 +72,8 @@ pub(super) fn allocate<V: View>(
     draft.put(order)
 }
 
-/// Adds the money that was taken out of an ended order to the deposit of the order that reinstates it.
+/// Adds the money that was taken out of an ended order to the deposit of the order that reinstates
+/// it. Publishes the carry-over event, and events for the ended order's changed refunds.
 pub(crate) fn credit_from<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,
@@ -91,13 +93,15 @@ pub(super) fn credit(order: &mut Order, transfer: Transfer) {
 }
 
 /// Marks an order as paid whose deposit (the bank transfers so far) covers its total. The payment
-/// is dated when that much had arrived, and any surplus is owed back.
+/// is dated when that much had arrived, and any surplus is owed back. Sells the held units,
+/// publishes the events and notifies the buyer.
 pub(crate) fn pay_in_full<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
     pay(draft, order, paid_at.unwrap_or(draft.now()))
 }
 
-/// Pays an unpaid order with its deposit, and waives the rest of the total.
+/// Pays an unpaid order with its deposit, and waives the rest of the total. Sells the held units,
+/// publishes the events and notifies the buyer.
 pub(super) fn waive<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -110,7 +114,8 @@ pub(super) fn waive<V: View>(
 }
 
 /// Marks the order as paid if its bank transfers now cover its total, as they may after a change of
-/// address. Returns it unchanged if they do not, or if it still lacks an address.
+/// address. That sells the held units and notifies the buyer, and any surplus is owed back. Returns
+/// the order unchanged if the transfers fall short, or if it still lacks an address.
 pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }
@@ -129,7 +134,8 @@ fn is_covered(order: &Order) -> bool {
 }
 
 /// Marks the order as paid at `paid_at`, and turns the amount due from its deposit into a capture.
-/// Any surplus is then owed to the buyer.
+/// Any surplus is then owed to the buyer. Sells the held units, publishes the events and notifies
+/// the buyer.
 fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();
@@ -142,7 +148,9 @@ fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> 
     lifecycle::pay(draft, order)
 }
 
-/// Uses up to `amount` to pay what staff had waived, and returns how much it used.
+/// Uses up to `amount` to pay what staff had waived, and returns how much it used. That part is
+/// added to the order's first capture. Uses nothing unless the order is sold and the shop keeps its
+/// payment.
 fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
     let waived = open_waiver(order);
     let (payment, part) = (&mut order.payment, amount.min(waived));

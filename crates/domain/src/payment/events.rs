@@ -28,8 +28,9 @@ pub(crate) fn publish<V: View>(
     draft.publish(Event::Payment { payment, what, amount, code });
 }
 
-/// Publishes an event for each refund of the order that has changed. Below feature level 5,
-/// publishes only the event `what`, which may stand for several refunds.
+/// Publishes an event for each refund of the order that has changed, and for received money that no
+/// event has announced yet. If `what` is `DuplicateCapture`, the latest refund gets that event.
+/// Below feature level 5, publishes only the event `what`, which may stand for several refunds.
 pub(super) fn publish_refund<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

@@ -99,7 +99,9 @@ enum Effect {
 }
 
 /// Updates a payment link from the external shop's report by the rule of feature level 4, and
-/// returns what must happen to the order.
+/// returns what must happen to the order. Refuses an unknown link. Ignores the report of a call
+/// that is no longer the current one, unless it reveals a new link or a payment and the link is not
+/// already known to have taken money.
 fn follow<V: View>(
     draft: &Draft<'_, V>,
     order: &Order,

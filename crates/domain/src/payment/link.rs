@@ -245,20 +245,21 @@ impl External {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
-    /// Checks whether the external shop's total equals ours, or is at most twice ours if that shop
-    /// adds tax. This is the rule of feature level 4.
+    /// Checks whether the external shop's total equals ours, or lies between ours and twice ours if
+    /// that shop adds tax. False if its total is unknown. This is the rule of feature level 4.
     pub fn accepts(&self, ours: i64, theirs: Option<i64>) -> bool {
         let most = if self.adds_tax { ours.saturating_mul(2) } else { ours };
         theirs.is_some_and(|it| (ours..=most).contains(&it))
     }
 
-    /// Returns the payment link that can be paid now.
+    /// Returns the newest payment link if it is on offer to the buyer, and otherwise `None`.
     pub fn offered(&self) -> Option<&PaymentLink> {
         self.links.last().filter(|it| it.phase == Phase::Offered)
     }
 
     /// Returns the external shop's order to show to the buyer and staff: one that was paid, or else
-    /// the latest that was reported.
+    /// the latest that was reported. One that pays for this order is preferred. Returns `None` if
+    /// none was reported.
     pub fn main(&self) -> Option<&ExternalOrderState> {
         let is_paid = |it: &PaymentLink| it.phase.is_flagged() || it.phase == Phase::Moved;
         let seen = self.links.iter().filter(|it| it.seen.is_some());
@@ -290,7 +291,8 @@ impl External {
         }
     }
 
-    /// Returns the next call to the external shop, with the number of its link.
+    /// Returns the most urgent call to the external shop, with the number of its payment link, or
+    /// `None` if no link needs one. Links are no longer polled once the order has a final status.
     pub fn next_call(&self) -> Option<(u32, LinkCall)> {
         let calls =
             (1..).zip(&self.links).filter_map(|(at, it)| Some((at, it.next_call(!self.is_final)?)));

@@ -21,7 +21,7 @@ pub fn allowed_totals(ours: i64, amounts: usize, adds_tax: bool) -> RangeInclusi
 }
 
 /// Checks whether the external shop's total matches the order's, allowing for rounding and added
-/// tax.
+/// tax. False if that total is unknown or 0.
 pub fn fits(order: &Order, theirs: Option<i64>) -> bool {
     let amounts = order.lines.len().saturating_add((order.extra.shipping.amount > 0).into());
     let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);
@@ -112,7 +112,9 @@ pub fn allows_cancellation(order: &Order) -> bool {
 
 /// Returns whether staff may accept this mismatch with the external shop for good, by closing its
 /// review. If not, the review reopens for as long as the shops differ, because the units would stay
-/// unsold or could be shipped twice.
+/// unsold or could be shipped twice. A late payment can be accepted only once it has shipped, and a
+/// link that was closed there only if the order is confirmed. A different address or total, or a
+/// link that is unpaid there, can always be accepted.
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {

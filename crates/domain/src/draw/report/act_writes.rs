@@ -23,7 +23,8 @@ pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
 }
 
 /// Records one staff intervention in a sale's draw, for cases that comparing the written rows would
-/// not detect. Does nothing without `Feature::Acts`.
+/// not detect. Also updates the revision of the draw's report, if it has one. Does nothing without
+/// `Feature::Acts`.
 pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActKind) {
     if draft.has(Feature::Acts) {
         let mut row = draft.get(sale).map_or(DrawActs::new(sale), Arc::unwrap_or_clone);

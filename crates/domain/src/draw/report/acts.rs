@@ -126,8 +126,9 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
 }
 
 /// Returns the kinds of intervention in a draw that this decision made by changing the sale, its
-/// product, the shipping rules or the settings. `is_waited_for` says whether entrants are still
-/// waiting.
+/// product, the shipping rules or the settings. Only changes that may disadvantage entrants count,
+/// and a kind may be repeated. Changed terms, a pause or a closing count only if entrants are still
+/// waiting (`is_waited_for`).
 fn offer_acts<V: View>(
     draft: &Draft<'_, V>,
     old: &Sale,

@@ -101,7 +101,7 @@ pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry
 
 /// Records for the draw's report that staff ordered another variant for an entrant, whose entry is
 /// skipped while that order is unpaid. If the draw has already reached the entry, its place counts
-/// as removed by the shop.
+/// as removed by the shop. Does nothing for an entry outside a draw.
 pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     note(
         draft,
@@ -140,8 +140,9 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Place
     }
 }
 
-/// Updates the status of the draw place behind an order line that released its units. If the units
-/// had already left the shop, the place keeps its status.
+/// Updates the status of the draw place behind an order line that released its units: `Left` if the
+/// customer cancelled, `Unpaid` if the order ended unpaid without an act of staff, and otherwise
+/// `RemovedByShop`. If the units had already left the shop, the place keeps its status.
 pub(crate) fn release<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -164,7 +165,8 @@ pub(crate) fn release<V: View>(
 
 /// Records in the draw's report that staff entered a winner's withdrawal from the purchase, which
 /// nobody else can verify. If it `removes` the units at once, the place counts as removed by the
-/// shop. Otherwise it is listed as a staff intervention.
+/// shop. Otherwise it is listed as a staff intervention. Does nothing for a line that was not won
+/// in a draw.
 pub(crate) fn note_withdrawal_by_staff<V: View>(
     draft: &mut Draft<'_, V>,
     line: &Line,
@@ -220,8 +222,9 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
 }
 
 /// Records an entry's new status for the draw's report: in its place if the draw has reached it,
-/// and otherwise in an `EarlyStatus` row that applies once it does. Does nothing for an entry
-/// outside a draw, without `Feature::DrawReports`, or if the draw was frozen without a report.
+/// and otherwise in an `EarlyStatus` row that applies once it does. A removal by the shop before
+/// then is also counted in `RemovedAhead`. Does nothing for an entry outside a draw, without
+/// `Feature::DrawReports`, or if the draw was frozen without a report.
 fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
@@ -255,7 +258,8 @@ fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change:
 }
 
 /// Sets a draw place's status to `fate`, unless it is `RemovedByShop`, which only a new order
-/// replaces. If staff blocked the place, `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
+/// replaces. Also updates the counts in the draw's report. If staff blocked the place, `Unpaid` and
+/// `OverLimit` are stored as `RemovedByShop`.
 fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatus) {
     let is_by_shop =
         place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);
