@@ -190,8 +190,9 @@ impl Budgets {
     }
 
     /// Takes a concurrency slot in `budget`, waiting up to a short time that depends on the budget.
-    /// Fails with `overloaded` if no slot becomes free. For `Budget::Unbounded`, takes no slot and
-    /// returns `None`.
+    /// Fails with `overloaded` if it gets none. Except in `Budget::Reserved`, a `holder` with a
+    /// network and no token is limited to that network's share of the pool, so it can be refused
+    /// while slots are free. For `Budget::Unbounded`, takes no slot and returns `None`.
     pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
         let (slots, wait_ms) = match budget {
             Budget::Unbounded => return Ok(None),

@@ -297,8 +297,9 @@ fn previous_files() -> [PathBuf; 2] {
     ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
 }
 
-/// Fails if this program does not support the cluster's feature level `level` or, unless
-/// `allows_downgrade`, is an older release than `old_program`.
+/// Fails if this program is too old for the cluster's feature level `level` or, unless
+/// `allows_downgrade`, is an older release than `old_program --version` prints. The release check
+/// passes if that command fails or prints no version.
 fn require_newer(
     old_program: &Path,
     level: Option<u16>,

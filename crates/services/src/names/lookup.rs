@@ -47,7 +47,8 @@ fn loopback_entries(file: &str, name: &str) -> BTreeSet<IpAddr> {
 
 /// Returns `found` with the addresses from `/etc/hosts` (`overrides`) replaced by those `in_dns`.
 /// If DNS only repeats the overrides, the shop's own `hosts` replace them instead. For a trial
-/// whose hosts are all loopback and that has no DNS records, returns `found` unchanged.
+/// whose hosts are all loopback, returns `found` unchanged unless DNS has an address that is not an
+/// override.
 fn without_overrides(
     found: BTreeSet<IpAddr>,
     overrides: &BTreeSet<IpAddr>,

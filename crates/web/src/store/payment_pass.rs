@@ -51,9 +51,9 @@ pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
 
 /// Tries to confirm the payment of order `id` for its buyer, who is not logged in here. The page
 /// says whether it is paid, unpaid or still being checked, and has a login form that leads to
-/// `next`. An error that a retry may cure is returned instead, so that the form is sent again. The
-/// caller must have verified the payment pass. If the buyer has no open session anywhere, confirms
-/// nothing and redirects to the login.
+/// `next`. A transient error other than `OutcomeUnknown` is returned, so that the form is sent
+/// again. The caller must have verified the payment pass. If the buyer has no open session
+/// anywhere, confirms nothing and redirects to the login.
 pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
     let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
         return Ok(Page::Redirect(url::login(next)));
