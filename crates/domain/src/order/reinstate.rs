@@ -99,8 +99,9 @@ fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
 
 /// Places an ended order again under `id`, marks the old one as reinstated, and returns the new
 /// one. Sends no mail, because the caller is about to pay it with bank transfers. `earlier` is the
-/// money taken out of the ended order, which is credited to the new one. The caller must write the
-/// returned order.
+/// money taken out of the ended order, which is credited to the new one. The new order never has
+/// its checkout in the other shop, because the money is here. The caller must write the returned
+/// order.
 pub(crate) fn place_with_money<V: View>(
     draft: &mut Draft<'_, V>,
     ended: Order,
@@ -143,7 +144,9 @@ pub(crate) fn offers<V: View>(
 /// Places a new order with the lines, prices and address of one that has ended. It awaits payment,
 /// except that a free order may be paid at once. If a line's sale has closed, its units come from
 /// the product's general stock. As with any new order, this holds the units, takes a use of the
-/// access code, and may mail the buyer.
+/// access code, and may mail the buyer. With `Feature::Mailings`, its lines get the current
+/// shipping days of their products in `offers`. A reservation that the buyer never committed to
+/// stays a reservation.
 pub(crate) fn place_again<V: View>(
     draft: &mut Draft<'_, V>,
     ended: &Order,

@@ -107,7 +107,7 @@ fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
 
 /// Makes the order's return request cover the withdrawn `units` (one count per line), opens one if
 /// needed, and notifies the buyer. A line that is already being returned gets the larger of the two
-/// counts, not their sum. Final-sale lines are included too.
+/// counts, not their sum. Final-sale lines are included too. A confirmed order is reopened.
 pub(super) fn include<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,

@@ -13,10 +13,10 @@ use crate::view::View;
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
 
 /// If the order is unpaid and has a payment link that may still be paid, starts to close the link,
-/// records how the order will end, and returns `true`: the order must wait. Only a call-off
-/// replaces an ending that was recorded earlier. Otherwise changes nothing and returns `false`: the
-/// order can end now. The first ending also moves the order's deadline, as a timeout in case the
-/// external shop does not respond.
+/// drops the buyer's request for a new one, records how the order will end, and returns `true`: the
+/// order must wait. Only a call-off replaces an ending that was recorded earlier. Otherwise changes
+/// nothing and returns `false`: the order can end now. The first ending also moves the order's
+/// deadline, as a timeout in case the external shop does not respond.
 pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();

@@ -153,7 +153,8 @@ fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> Extern
 }
 
 /// Returns the next phase of a payment link, given the local order and the state that the external
-/// shop reported.
+/// shop reported. `total` is the link's total in that shop, if known. Money for a wrong or unknown
+/// total does not pay an unpaid order.
 fn next_phase<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

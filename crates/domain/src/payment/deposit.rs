@@ -114,8 +114,9 @@ pub(super) fn waive<V: View>(
 }
 
 /// Marks the order as paid if its bank transfers now cover its total, as they may after a change of
-/// address. That sells the held units and notifies the buyer, and any surplus is owed back. Returns
-/// the order unchanged if the transfers fall short, or if it still lacks an address.
+/// address. The payment is dated now, not when the money arrived. This sells the held units and
+/// notifies the buyer, and any surplus is owed back. Returns the order unchanged if the transfers
+/// fall short, or if it still lacks an address.
 pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }

@@ -31,6 +31,7 @@ pub(crate) fn publish<V: View>(
 /// Publishes an event for each refund of the order that has changed, and for received money that no
 /// event has announced yet. If `what` is `DuplicateCapture`, the latest refund gets that event.
 /// Below feature level 5, publishes only the event `what`, which may stand for several refunds.
+/// `amount` and the failure `code` are used only for that event.
 pub(super) fn publish_refund<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,

@@ -279,7 +279,8 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
 }
 
 /// Checks whether the buyer had been told about the refund that has now failed. Buyers are not told
-/// about retries, or about refunds made directly at the provider.
+/// about retries, or about refunds made directly at the provider. `failed` counts as a retry if
+/// `before`, the earlier list of refunds, has a failed one of the same capture and amount.
 fn was_announced_to_buyer(failed: &RefundEntry, before: &[RefundEntry]) -> bool {
     let is_retried = |it: &RefundEntry| {
         it.status == RefundStatus::Failed

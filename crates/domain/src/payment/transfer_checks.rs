@@ -56,6 +56,8 @@ pub(super) fn require_room<V: View>(
 }
 
 /// Checks whether the order has a capture or an unreversed transfer with this bank reference.
+/// Captures made from the transfers in the balance do not count, so the reference of a reversed
+/// transfer can be used again.
 fn has_reference(order: &Order, reference: &str) -> bool {
     let payment = &order.payment;
     let mut transfers = payment.extra.balance.iter().flat_map(|it| it.standing());

@@ -127,7 +127,8 @@ impl ProductUpdate {
     }
 
     /// Returns the fields that a variant inherits from its parent, each with whether this update
-    /// sets it.
+    /// sets it. If `level` has `Feature::VariantImages`, a variant may have its own pictures, so
+    /// `/images` never counts as set.
     pub(super) fn inherited(&self, level: Level) -> impl IntoIterator<Item = (&'static str, bool)> {
         [
             ("/name", self.name.is_some()),

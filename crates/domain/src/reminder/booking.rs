@@ -65,8 +65,9 @@ impl SaleReminder {
 }
 
 impl Booking {
-    /// Builds the view of a reminder, with its mail status, for the buyer who uses `session`.
-    /// Returns `None` if the reminder was canceled or its sale no longer exists.
+    /// Builds the view of a reminder, with its mail status. If `session` is given and exists, the
+    /// view also says when that session ends. Returns `None` if the reminder was canceled or its
+    /// sale no longer exists.
     pub fn of(
         view: &impl View,
         reminder: &SaleReminder,
