@@ -101,7 +101,8 @@ fn pending_between(all: &[ReminderList], first: Millis, last: Millis) -> u32 {
 }
 
 /// Returns when to start mailing a sale's reminders: an hour before the opening, or up to a day
-/// before it if the relay is slow. `gap` is the time per mail.
+/// before it if the relay is slow. `gap` is the time per mail. Sales in `all` that open from a day
+/// before to an hour after this one share the relay, so their unsent reminders count too.
 fn mail_from(list: &ReminderList, all: &[ReminderList], gap: Duration) -> Millis {
     // Sales that open shortly before or after this one need the relay at the same time.
     let pending = pending_between(all, list.opens_at.plus(-DAY_MS), list.opens_at.plus(LEAD_MS));

@@ -72,7 +72,7 @@ impl Services {
 
     /// Starts the background workers that need a running node, and returns the manager of its
     /// external services. Call it on the API's runtime, because one worker measures that runtime's
-    /// lag.
+    /// lag. `data_dir` is where the workers for outage mail and issuer keys keep their files.
     pub fn start(
         self,
         workers: &mut Workers,

@@ -83,7 +83,8 @@ impl PoisonDetector {
     }
 
     /// Records a refused recipient. Returns whether enough different recipients were refused in a
-    /// row to treat the failure as relay-wide.
+    /// row to treat the failure as relay-wide. That takes `REFUSED_MIN` recipients if `error` is
+    /// permanent, and `DEFERRED_MIN` otherwise.
     fn is_relay_wide(&mut self, recipient: &str, error: &MailError) -> bool {
         let hash = xxh3_64(recipient.as_bytes());
         if self.refused.len() < REFUSED_MIN && !self.refused.contains(&hash) {

@@ -75,7 +75,8 @@ impl SmtpTransport {
     }
 
     /// Creates the transport with the given `(user, password)` and root certificates. Without
-    /// `authorities`, the system's roots are trusted.
+    /// `authorities`, the system's roots are trusted. `domain` is the name with which the client
+    /// greets the server in `EHLO`.
     pub(super) fn with(
         options: &SmtpOptions,
         domain: &str,
@@ -225,10 +226,10 @@ impl SmtpTransport {
         connection.command(Data).await.map(drop).map_err(|error| refusal(Step::Content, error))
     }
 
-    /// Classifies a refused recipient as per-message or relay-wide, by sending `RCPT TO` for an
-    /// address that the server has accepted before. That address gets no mail, because the
-    /// transaction is abandoned. Returns `error` unchanged if its cause is already clear, or no
-    /// other address was accepted yet.
+    /// Classifies a refused recipient as per-message or relay-wide, by sending `RCPT TO` for the
+    /// address that the server last accepted. That address gets no mail, because the transaction is
+    /// abandoned. Returns `error` unchanged if its cause is already clear, there is no such address
+    /// other than `refused`, or the test gets a 421 or no reply.
     async fn classify_refusal(
         &self,
         connection: &mut AsyncSmtpConnection,

@@ -69,8 +69,9 @@ pub(super) struct Prober {
 
 impl Prober {
     /// Requests a test ACME challenge for `name` from each address, and classifies the responses.
-    /// Both the public ports and this node's own are tried, and a redirect to HTTPS is followed.
-    /// Each address has an HTTPS result of its own only if `checks_https` is set.
+    /// This node's own ports are tried, and so are the public ones unless it is a `localhost` name.
+    /// A redirect to HTTPS is followed. Each address has an HTTPS result of its own only if
+    /// `checks_https` is set.
     pub(super) async fn probe(&self, name: &str, addresses: BTreeSet<IpAddr>) -> NameProbe {
         let ports = if lookup::is_local(name) { self.own_ports } else { self.public_ports };
         let expected = &format!("{TOKEN}.{}", self.thumbprint);

@@ -184,7 +184,8 @@ impl Connection {
     }
 
     /// Connects to the URL's host, at any IP address. For HTTPS, verifies the certificate against
-    /// `name`, or against the URL's host if `name` is `None`.
+    /// `name`, or against the URL's host if `name` is `None`. An HTTPS connection fails if `tls` is
+    /// `None`.
     pub async fn open_as(
         url: &WebUrl,
         name: Option<&str>,

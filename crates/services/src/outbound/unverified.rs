@@ -12,7 +12,8 @@ use tokio_rustls::rustls::crypto::{
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 
-/// Builds a TLS connector that accepts any server certificate.
+/// Builds a TLS connector that accepts any server certificate. Returns `None` if the crypto
+/// provider does not support the default TLS versions.
 pub(crate) fn tls() -> Option<TlsConnector> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let verifier = Arc::new(AnyCertificate(provider.signature_verification_algorithms));

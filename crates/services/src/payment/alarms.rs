@@ -42,7 +42,8 @@ pub fn refund_held(rows: &ReadView, _: Millis) -> Option<String> {
     ))
 }
 
-/// Returns the suffix ", and N more" for the items after a page's first, or an empty string.
+/// Returns the suffix ", and N more" for the items after a page's first, or an empty string. The
+/// suffix says "at least N" if another page follows.
 fn others<T, K>(page: &Page<T, K>) -> String {
     match (page.items.len().saturating_sub(1), &page.next) {
         (0, _) => String::new(),

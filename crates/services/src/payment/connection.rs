@@ -135,7 +135,8 @@ impl Providers {
     }
 
     /// Tests an account's keys by looking up `payment`, or a dummy id if that is `None`. Returns
-    /// whether the provider has the payment. The error includes a remedy.
+    /// whether the provider has the payment. The error includes a remedy. For an external shop,
+    /// only the connection is tested, and success gives `true`.
     pub(crate) async fn test(
         &self,
         (provider, account): (Provider, &Account),

@@ -232,10 +232,10 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
     Some(())
 }
 
-/// Appends a request for payment, the address, the delivery time and the legal texts. Every mail
-/// that confirms a binding but unpaid order uses this, so a buyer may get them more than once.
-/// `deadline` is the message id of the sentence with the payment deadline. Returns `None` if the
-/// order no longer waits for payment.
+/// Ends the mail with a request for payment, the address, the delivery time, the legal texts and
+/// the link to the order. Every mail that confirms a binding but unpaid order uses this, so a buyer
+/// may get them more than once. `deadline` is the message id of the sentence with the payment
+/// deadline. Returns `None` if the order no longer waits for payment.
 fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Option<()> {
     let (order, profile) = (&facts.order, &facts.shop.profile);
     let link = say_next_step(w, order, deadline)?;

@@ -90,7 +90,8 @@ impl MailWorker {
         tokio::join!(self.send(), self.close_idle(), mailings, reminders);
     }
 
-    /// Periodically closes idle SMTP connections. Never returns.
+    /// Periodically closes the SMTP connections that have been idle for `Mailer::IDLE_TIME`, or all
+    /// idle ones while `runs_effects` is false, as on a former leader. Never returns.
     async fn close_idle(&self) {
         loop {
             sleep(IDLE_PERIOD).await;

@@ -91,7 +91,8 @@ impl WooCommerce {
 
     /// Returns the tax rate, in basis points, that `WooCommerce` will apply to the shipping fee.
     /// That is the highest rate of the cart's items if its shipping tax class is `inherit` (the
-    /// default), and otherwise the cart's own shipping rate.
+    /// default). With another class, or if the request for that setting fails, it is the cart's own
+    /// shipping rate.
     async fn shipping_rate(&self, permit: &Permit<'_>, cart: &Cart) -> u16 {
         let own = cart.shipping.tax_basis_points;
         let of_goods = cart.lines.iter().map(|it| it.tax_basis_points).max().unwrap_or(own);

@@ -89,7 +89,9 @@ impl WooCommerce {
     }
 
     /// Fetches the WooCommerce order of a payment link, or returns `None` if there is none.
-    /// Creating an order is not idempotent, so every call looks for an existing one first.
+    /// Creating an order is not idempotent, so every call looks for an existing one first. A shop
+    /// that is too old to search by our marker gives an error for `Open`, and `None` for any other
+    /// call.
     async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
