@@ -112,7 +112,8 @@ fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
 }
 
 /// Checks that a host which has already joined matches the arguments, and returns its `config`, so
-/// that `join` can continue without a token. Fails if the host has founded a shop instead.
+/// that `join` can continue without a token. Fails if the host has founded a shop instead. A port
+/// argument that has its default value is not compared.
 fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, ExitError> {
     let settings = &config.settings;
     if settings.nodes.len() <= 1 {

@@ -89,8 +89,8 @@ pub(crate) fn mount_below(dir: &Path) -> Option<PathBuf> {
     mount_points().into_iter().find(|it| it.starts_with(&dir) && *it != dir)
 }
 
-/// Returns all mount points, as the kernel lists them. Comparing device numbers would miss a bind
-/// mount from the same disk.
+/// Returns all mount points, as the kernel lists them, or none if that list cannot be read.
+/// Comparing device numbers would miss a bind mount from the same disk.
 fn mount_points() -> Vec<PathBuf> {
     let table = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     table

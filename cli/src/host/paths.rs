@@ -143,8 +143,9 @@ impl InstallPaths {
         Err(ExitError::new(Exit::Refused, message))
     }
 
-    /// Fails if a node has data here. New settings or another key would make it unreadable. The data of a
-    /// removed node does not count, because that node never starts again.
+    /// Fails if a node has data in a directory directly below `self.data`. New settings or another
+    /// key would make it unreadable. The data of a removed node does not count, because that node
+    /// never starts again.
     pub(crate) fn require_no_data(&self) -> anyhow::Result<()> {
         let mut dirs = fs::read_dir(&self.data).into_iter().flatten().flatten().map(|it| it.path());
         let Some(dir) =

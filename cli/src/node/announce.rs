@@ -46,8 +46,10 @@ pub(super) fn announce(
     }
 }
 
-/// Logs the storefront's URL, if the node serves the storefront. A standalone development node with
-/// the default data directory also prints commands to try next, if it runs on a terminal.
+/// Logs the storefront's URL, if the node serves the storefront. That is `shop_url` if it is known
+/// and the node has an HTTPS port for browsers, and otherwise `url`, the URL of the API port. A
+/// standalone development node with the default data directory also prints commands to try next, if
+/// it runs on a terminal.
 pub(super) fn welcome(settings: &Settings, url: &str, shop_url: Option<String>) {
     if settings.faces().store {
         let shop = settings.https_listen().and(shop_url);

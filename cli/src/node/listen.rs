@@ -170,7 +170,7 @@ pub(super) struct Server {
 
 impl Server {
     /// Spawns `serve` as a task, and returns its handle. `serve` receives a future that resolves
-    /// when the server should shut down.
+    /// when the server should shut down: on `finish`, or when the handle is dropped.
     pub(super) fn spawn<F>(
         serve: impl FnOnce(Pin<Box<dyn Future<Output = ()> + Send>>) -> F,
     ) -> Self

@@ -199,7 +199,8 @@ async fn serve(
 }
 
 /// Starts the servers for health checks and for plain HTTP, if their ports are configured. The
-/// HTTPS port for browsers is only tested here, and opens later.
+/// first answers from `gate`, and the second uses the options `api`. Neither has a shutdown signal.
+/// The HTTPS port for browsers is only tested here, and opens later.
 fn open_side_ports(
     addresses: &Addresses,
     gate: &StartupGate,

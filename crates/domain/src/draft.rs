@@ -156,6 +156,7 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     /// Runs `change` without sending a mail per order, because another mail tells the customers.
+    /// Calls do not nest: mails are switched on again when an inner call returns.
     pub(crate) fn quietly<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
         self.is_quiet = true;
         let result = change(self);

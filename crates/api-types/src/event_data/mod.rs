@@ -21,7 +21,8 @@ pub fn schemas() -> impl Iterator<Item = (&'static str, SchemaOf)> {
     names.map(|name| (name, schema(name)))
 }
 
-/// Returns the schema of `data` for the event type with this name.
+/// Returns the schema of `data` for the event type with this name. An unknown name is no error: it
+/// gets a fallback for its prefix, such as `order`, or else `NoData`.
 fn schema(name: &str) -> SchemaOf {
     match name.split_once('.').unwrap_or_default() {
         ("order", "created") => schema_of::<OrderCreatedData>(),
@@ -56,7 +57,7 @@ fn schema(name: &str) -> SchemaOf {
 }
 
 /// Builds the JSON `data` of an event. `row` is the event's order, which supplies the currency and
-/// the payment method.
+/// the `test` and `external` flags. The revision in `stamp` becomes the `ticket` of a new order.
 pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
     let currency = row.map(|it| it.currency);
     let about = |id: OrderId| EventOrder {

@@ -52,7 +52,8 @@ impl OldShop {
 
     /// Builds the restored host's settings: flags override the backup's settings, which override
     /// the defaults. `Connections::Drop` leaves out saved settings that reach the real shop's
-    /// relay, providers or backups. Also returns the ports for browsers, or `None` if ACME is
+    /// relay, providers or backups. Only `Connections::Keep` adds the default backup settings, with
+    /// `backup_dir` as their directory. Also returns the ports for browsers, or `None` if ACME is
     /// switched off. Fails if no HTTPS URL with a DNS name is known, or if the backup has no trace
     /// of ACME and `--accept-acme-terms` is missing.
     pub(super) fn settings(

@@ -128,7 +128,8 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
 /// Returns the kinds of intervention in a draw that this decision made by changing the sale, its
 /// product, the shipping rules or the settings. Only changes that may disadvantage entrants count,
 /// and a kind may be repeated. Changed terms, a pause or a closing count only if entrants are still
-/// waiting (`is_waited_for`).
+/// waiting (`is_waited_for`). A pause of the sale counts only once `draw` is frozen. Closing it now
+/// counts only if units are still held and it is not called off.
 fn offer_acts<V: View>(
     draft: &Draft<'_, V>,
     old: &Sale,
@@ -351,7 +352,8 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
 
 /// Adds one intervention to `found` if staff ordered units of the sale ahead of waiting entrants,
 /// or gave a winner's order less time to pay, another address, another customer or a higher total.
-/// `is_waited_for` says whether entrants are still waiting.
+/// `is_waited_for` says whether entrants are still waiting. With `Feature::WholeSaleActs`, units of
+/// the sale's other variants count too, as do units added to an existing order.
 fn find_order_acts<V: View>(
     draft: &Draft<'_, V>,
     sale: &Sale,
