@@ -85,7 +85,7 @@ impl Content {
     }
 
     /// Creates static content from a gzip file that is built into the program. Decompresses the
-    /// file at once, and keeps both forms.
+    /// file at once, and keeps both forms. Panics if the file is damaged.
     pub fn from_gzip(gzip: &'static [u8]) -> Self {
         let mut plain = Vec::new();
         GzDecoder::new(gzip).read_to_end(&mut plain).expect("a built-in file is intact");

@@ -24,7 +24,8 @@ pub(crate) struct Stock {
 
 impl Stock {
     /// Returns the stock that each node reports for the request `read`. `limit` is the timeout per
-    /// node.
+    /// node. A response without numbers counts as all zeros. Fails if the request to any node
+    /// fails.
     pub(crate) async fn of_every_node(
         cluster: &LocalCluster,
         read: Request<StockBody>,

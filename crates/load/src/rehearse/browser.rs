@@ -180,7 +180,7 @@ impl Browser {
     /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
     /// `retried` with each reason, and counts the node's refusals of GETs and order forms in the
     /// log. Pauses before each retry, going by the delay that the page names, or else
-    /// `RETRY_SECONDS`.
+    /// `RETRY_SECONDS`. If that page has a pending form, the retry posts it in place of `form`.
     async fn send_with_retries(
         &mut self,
         path: &str,

@@ -56,9 +56,10 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
 }
 
 /// Returns an alarm text if a name's certificate orders have failed repeatedly. One failure is
-/// enough if the certificate is missing or about to expire. The alarm ends once the next attempt is
-/// an hour overdue, as when ACME was switched off. While ordering `is_paused`, as in a restored
-/// copy, there is a text only if the certificate is due for renewal and has not expired.
+/// enough if the certificate is missing, or is due for renewal and will not last a day beyond the
+/// next attempt. The alarm ends once the next attempt is an hour overdue, as when ACME was switched
+/// off. While ordering `is_paused`, as in a restored copy, there is a text only if the certificate
+/// is due for renewal and has not expired.
 fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(

@@ -224,7 +224,8 @@ impl Orders<'_> {
         }
     }
 
-    /// Logs the result of a certificate order, and proposes it to the cluster with retries. Always
+    /// Logs the result of a certificate order, and proposes it to the cluster up to `REPORTS_MAX`
+    /// times. If all proposals fail, the result is dropped, even an issued certificate. Always
     /// returns `Progress::Idle`.
     async fn finish(&self, name: &str, result: Result<AcmeCertificate, OrderError>) -> Progress {
         let step = match result {

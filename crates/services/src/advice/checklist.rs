@@ -89,7 +89,7 @@ fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<C
 }
 
 /// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
-/// closed give buyers under a day to pay.
+/// closed give buyers under a day to pay. Checks at most `SALES_MAX` sales.
 fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
     let (first, last) =
         ((false, REVISIONS.0, SaleId::new(0)), (false, REVISIONS.1, SaleId::new(u128::MAX)));

@@ -115,7 +115,8 @@ impl Schedule<'_> {
     }
 
     /// Computes when the next backup is due and when backups count as stale, from the `age` of the
-    /// newest backup. With `None`, a backup is due at once.
+    /// newest backup. With `None`, a backup is due at once. `is_remote` says whether the
+    /// destination is on another machine, and is only copied into the result.
     fn progress(&self, age: Option<Duration>, is_remote: bool) -> Progress {
         let (every, now) = (self.options.every, self.node.log_time());
         let made_at = age.map(|age| now.plus(-millis(age)));

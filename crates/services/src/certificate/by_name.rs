@@ -17,8 +17,8 @@ pub(super) struct BrowserCertificates {
 }
 
 impl BrowserCertificates {
-    /// Indexes the certificates by name. A client that asks for no name, or for an unknown one, gets the
-    /// first certificate.
+    /// Indexes the certificates by name. A client that asks for no name, or for an unknown one,
+    /// gets the first certificate. Fails if no key for session tickets can be generated.
     pub(super) fn new(all: Vec<Issued>) -> Result<Self, String> {
         let infos = all.iter().map(|it| it.info.clone()).collect();
         let config = server_config(Arc::new(ByName(all)), WebPkiClientVerifier::no_client_auth())?;

@@ -238,7 +238,8 @@ fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
     entries(text.as_bytes(), usage).map_err(|why| unreadable(&why))
 }
 
-/// Parses all X.509 certificates in a PEM text. Fails if there are none.
+/// Parses all X.509 certificates in a PEM text, and labels each with `usage`. Fails if there are
+/// none, or if any is malformed.
 fn entries(pem: &[u8], usage: Usage) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
     for der in CertificateDer::pem_slice_iter(pem) {

@@ -118,7 +118,9 @@ impl Certificates {
         issued.map(Into::into).or_else(|| self.acceptor())
     }
 
-    /// Uses these certificates for new TLS connections from browsers. Open connections are not affected.
+    /// Uses these certificates for new TLS connections from browsers. Open connections are not
+    /// affected. Fails, and keeps the old certificates, if no key for session tickets can be
+    /// generated.
     pub(crate) fn serve(&self, all: Vec<Issued>) -> Result<(), String> {
         let fingerprints: Vec<_> = all.iter().map(|it| it.info.fingerprint.as_str()).collect();
         tracing::info!(fingerprint = fingerprints.join(" "), "browsers get a new certificate");

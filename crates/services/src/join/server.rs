@@ -160,7 +160,9 @@ fn expired() -> JoinError {
 
 /// Connects back to the joining host to test its ports. Fails if `peer` is unreachable, or another
 /// program uses a browser port. Returns warnings for unreachable browser ports, because browsers
-/// may take another route. `own` is this member's name, for the messages.
+/// may take another route. `own` is this member's name, for the messages. `request` lists the ports
+/// that are busy and those that the host listens on, and has the text that the host must send back.
+/// Browser ports that it does not listen on are not contacted.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,
