@@ -185,8 +185,8 @@ impl Request<'_> {
 
     /// Stores a code that replaces the previous one and expires in ten minutes, with the rate limit
     /// counters `sends`, and queues its mail. If the address must not get a code, the stored one
-    /// expires at once, and the address's owner may get a notice instead. Used below feature level
-    /// 4.
+    /// expires at once, and the address's owner may get a notice instead. Used below feature
+    /// level 4.
     fn replace<V: View>(&self, draft: &mut Draft<'_, V>, sends: Sends) {
         let (command, now) = (self.command, draft.now());
         // A code that is not sent expires at once, but the request still counts.
