@@ -24,7 +24,8 @@ pub(crate) async fn keep(node: Node) {
 }
 
 /// Proposes the UTC offsets of the shop's time zone, unless the stored ones are the same. Does
-/// nothing if the shop has no time zone, or the cluster lacks `Feature::LegalPeriods`.
+/// nothing if the shop has no time zone, or the cluster lacks `Feature::LegalPeriods`. A failed
+/// proposal is only logged.
 pub async fn store(node: &Node) {
     let Ok((shop, stored)) = node.read(|rows| (rows.shop(), rows.get::<ZoneOffsets>(()))) else {
         return;
@@ -43,7 +44,8 @@ pub async fn store(node: &Node) {
 
 /// Returns up to `OFFSETS_MAX` of a time zone's UTC offsets and their start times, beginning at
 /// least a year before `now`. The beginning moves once a year, so the stored row rarely changes. An
-/// unknown zone gets the offset of UTC.
+/// unknown zone gets the offset of UTC. Returns `None` if the beginning is outside the range of a
+/// `Timestamp`.
 fn offsets_of(name: &str, now: Millis) -> Option<ZoneOffsets> {
     let zone = Zone::named(Some(name));
     let start = Timestamp::from_millisecond((now.get().div_euclid(YEAR_MS) - 1) * YEAR_MS).ok()?;

@@ -85,7 +85,8 @@ pub(super) fn page(
 }
 
 /// Builds the `webhook.events_missed` notice for the gap from `after` to `until`. The events were
-/// lost in a restore if `is_restore`, and have expired otherwise.
+/// lost in a restore if `is_restore`, and have expired otherwise. The notice is stamped with `at`,
+/// whose time it also reports as `restored_to` after a restore.
 fn missed(
     webhook: &Webhook,
     after: EventPosition,

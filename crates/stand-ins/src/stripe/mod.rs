@@ -154,20 +154,22 @@ impl Stripe {
     }
 
     /// Marks an intent as declined, as when the bank refuses the card in Stripe's form, and
-    /// publishes the event.
+    /// publishes the event. Panics if the intent is unknown.
     pub fn decline(&mut self, id: &str) {
         self.intents.get_mut(id).expect("a known intent").is_declined = true;
         self.publish("payment_intent.payment_failed", &self.intent_json(id));
     }
 
     /// The sum of an intent's pending and successful refunds: its charge's `amount_refunded`.
+    /// Panics if the intent is unknown.
     pub fn refunded(&self, id: &str) -> i64 {
         let refunds = self.intents[id].refunds.iter().map(|nth| &self.refunds[*nth]);
         refunds.filter(|it| !matches!(it.status, "failed" | "canceled")).map(|it| it.amount).sum()
     }
 
     /// Simulates a refund of an intent that the seller makes in Stripe's dashboard, and publishes
-    /// the events. Checks neither the amount nor the intent's status.
+    /// the events. Checks neither the amount nor the intent's status. Panics if the intent is
+    /// unknown.
     pub fn refund_in_dashboard(&mut self, id: &str, amount: i64) {
         self.add_refund(id, amount, json!({}));
     }
@@ -186,7 +188,7 @@ impl Stripe {
     }
 
     /// Sets the status of the account's `nth` refund, counted from 0, to `succeeded`, `failed` or
-    /// `canceled`, and publishes the events.
+    /// `canceled`, and publishes the events. Panics if there is no such refund.
     pub fn end_refund(&mut self, nth: usize, status: &'static str) {
         self.refunds[nth].status = status;
         let refund = self.refund_json(nth);
@@ -198,7 +200,7 @@ impl Stripe {
     }
 
     /// Opens a dispute with `status` on the charge of the intent `id`, or changes the status of its
-    /// existing dispute. Publishes the matching event.
+    /// existing dispute. Publishes the matching event. Panics if the intent is unknown.
     pub fn dispute(&mut self, id: &str, status: &'static str) {
         let known = self.disputes.get(id).map(|dispute| dispute.created);
         let created = known.unwrap_or(self.now);

@@ -95,6 +95,7 @@ impl Toss {
     }
 
     /// Creates and approves a payment without any call from the shop. Returns the payment key.
+    /// Panics if the order id is invalid.
     pub fn charge(&mut self, order_id: &str, amount: i64) -> String {
         let key = self.authenticate(order_id, amount).expect("a valid order id");
         self.approve(&key);
@@ -102,7 +103,7 @@ impl Toss {
     }
 
     /// Marks a payment as paid in full (`DONE`), as when the card is charged or the deposit
-    /// arrives. Records the transaction and its event.
+    /// arrives. Records the transaction and its event. Panics if the payment is unknown.
     pub fn approve(&mut self, key: &str) {
         let now = korean_time(self.now);
         let payment = self.payment(key);
@@ -113,7 +114,7 @@ impl Toss {
 
     /// Refunds `amount` of a payment, as the API and the dashboard do, and records the transaction
     /// and its event. Does not check the amount against the balance. A payment that was canceled in
-    /// parts stays `PARTIAL_CANCELED` when its balance reaches 0.
+    /// parts stays `PARTIAL_CANCELED` when its balance reaches 0. Panics if the payment is unknown.
     pub fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
         let (now, transaction) = (korean_time(self.now), self.next_transaction());
         let payment = self.payment(key);
@@ -145,7 +146,7 @@ impl Toss {
         self.set_status(key, status);
     }
 
-    /// Changes a payment's status, and publishes the event.
+    /// Changes a payment's status, and publishes the event. Panics if the payment is unknown.
     pub fn set_status(&mut self, key: &str, status: &'static str) {
         self.payment(key).status = status;
         self.events.push(json!({

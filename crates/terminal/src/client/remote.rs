@@ -259,7 +259,7 @@ impl Remote {
     }
 
     /// Returns a client for a specific user, from a session, a token or `--subject`. Fails if there
-    /// is none.
+    /// is none. With `--subject` but no master key, the client is anonymous.
     pub fn authenticated_client(&self) -> anyhow::Result<Client> {
         match self.known()? {
             Some(client) => Ok(client),

@@ -73,7 +73,8 @@ impl Download {
         Self(io::stdout().is_terminal().then(LineBuffer::default))
     }
 
-    /// Writes a chunk of a download to stdout, escaped if stdout is a terminal.
+    /// Writes a chunk of a download to stdout, escaped if stdout is a terminal. On a terminal, some
+    /// text may stay buffered, so call `finish` after the last chunk.
     pub fn write(&mut self, part: &[u8]) {
         match &mut self.0 {
             Some(lines) => bytes(lines.push(part).as_bytes()),

@@ -50,9 +50,9 @@ pub(super) fn guarded<T>(v: &Visit, request: Request<T>) -> Request<T> {
         .fold(request, |it, version| it.if_match(format!("\"{version}\"")))
 }
 
-/// Returns whether the form was rendered from an earlier version of the order. A preview checks
-/// this, because it sends no request that the API could refuse. Returns `false` if the form carries
-/// no version.
+/// Returns whether the form's order version differs from the current one. A preview checks this,
+/// because it sends no request that the API could refuse. Returns `false` if the form carries no
+/// version.
 pub(super) fn is_stale(v: &Visit, order: &OrderBody) -> bool {
     v.optional_form_value(VERSION).is_some_and(|it| it != order.version.to_string())
 }

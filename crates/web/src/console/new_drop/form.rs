@@ -17,7 +17,8 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{assets, url};
 
-/// Renders the "New drop" form with default values, for `product` or else for a new product.
+/// Renders the "New drop" form with default values, for `product` or else for a new product. `now`
+/// is the current time in RFC 3339, at which the sale opens if no opening time is entered.
 pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Markup {
     let value = |name: &str| match name {
         "now" => now.to_owned(),
@@ -30,7 +31,8 @@ pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Mark
     Form { v, product, value: &value }.render(&new_key())
 }
 
-/// Renders the form for a new drop again, filled with the submitted values.
+/// Renders the form for a new drop again, filled with the submitted values. `key` is its
+/// idempotency key.
 pub(super) fn as_sent(v: &Visit, product: Option<&ProductBody>, key: &str) -> Markup {
     Form { v, product, value: &|name| v.form_value(name).to_owned() }.render(key)
 }
@@ -225,7 +227,8 @@ impl Form<'_> {
     }
 
     /// Renders the publish button, and a "save draft" button if the product can be a draft. The
-    /// draft button comes first, so that pressing Enter in a field saves instead of publishing.
+    /// draft button comes first, so that pressing Enter in a field saves instead of publishing. It
+    /// posts to the path `action`.
     fn buttons(&self, action: &str) -> Markup {
         let v = self.v;
         let can_save = self.has_flags() && self.product.is_none_or(can_hide);

@@ -190,7 +190,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
 
 /// Reads and validates one axis of the submitted grid, sizes or colours. Returns the option name
 /// and value for each index in `used`, or empty options if `is_option` is false. Invalid names and
-/// invalid or repeated values are added to `errors`.
+/// invalid or repeated values are added to `errors`. The name comes from the field `option`, and
+/// each value from the field named `prefix` plus its index.
 fn axis(
     v: &Visit,
     (option, prefix): (Field, &str),

@@ -246,9 +246,9 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
 }
 
 /// Reads the sale's opening and optional closing time from the form, recording invalid ones in
-/// `errors`. The opening may be at most `ago_max_ms` in the past, and defaults to when the form was
-/// rendered. It may be at most `OPENS_AHEAD_MAX_MS` ahead. The closing must be after both the
-/// opening and `now`.
+/// `errors`. An entered opening may be at most `ago_max_ms` in the past and `OPENS_AHEAD_MAX_MS`
+/// ahead. Without one, the opening is when the form was rendered, however long ago. The closing
+/// must be after both the opening and `now`.
 fn window(
     v: &Visit,
     now: Millis,
