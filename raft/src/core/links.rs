@@ -101,7 +101,8 @@ impl Links {
         })
     }
 
-    /// Applies `change` to a peer's record. Returns the new state of the link if it changed.
+    /// Applies `change` to a peer's record. Returns the new state of the link if it changed. An
+    /// unknown peer gets a new record first.
     fn change(&self, id: u64, change: impl FnOnce(&mut Peer)) -> Option<LinkState> {
         let mut peers = self.peers.lock();
         let peer = peers.entry(id).or_default();

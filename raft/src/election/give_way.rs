@@ -113,7 +113,8 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 /// Gathers the voters' health reports, and returns the fault and the successor's id if this leader
 /// should step down. Returns `None` if there is no fault that another leader would cure, or no
-/// eligible successor. It uses the stored reports, and sends nothing.
+/// eligible successor. It uses the stored reports, and sends nothing. `is_cut_off` is the caller's
+/// finding that this leader lacks working links to a majority.
 fn check_leader(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
     let (seen, patience) = (core.membership(), core.options.patience());
     let distance = core.links.longest_round_trip() * FIRST_COMMIT_ROUND_TRIPS;

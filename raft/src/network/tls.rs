@@ -269,12 +269,14 @@ fn refusal(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
 }
 
-/// Returns the TLS server name that selects a version of the master key.
+/// Returns the TLS server name that selects a version of the master key. The name is `prefix`
+/// followed by, for example, `key-2`.
 fn server_name(prefix: &str, version: u32) -> ServerName<'static> {
     ServerName::try_from(name(prefix, version)).expect("letters, a hyphen and digits are a name")
 }
 
-/// Formats the TLS server name for a version of the master key, such as `key-2`.
+/// Formats the TLS server name for a version of the master key: `prefix` followed by, for example,
+/// `key-2`.
 fn name(prefix: &str, version: u32) -> String {
     format!("{prefix}key-{version}")
 }

@@ -45,7 +45,9 @@ pub(crate) fn of_row(
     visit_kind(table, Visit(bytes))
 }
 
-/// Fills the in-memory indexes, except `without`, from the rows of a file.
+/// Fills the in-memory indexes, except `without`, from the rows of a file. `meta` says which stored
+/// indexes the file has. If one that lists the needed rows is missing, their whole table is
+/// scanned.
 pub(crate) fn fill_live(
     layers: &Layers,
     meta: &StateMeta,

@@ -30,7 +30,8 @@ fn purpose(order: &str) -> String {
 
 /// Creates a payment pass: an expiring token that lets any browser confirm this order's payment. It
 /// ends the provider's return URL. Each pass is unique, so it is also the confirmation's
-/// idempotency key.
+/// idempotency key. If encryption fails, returns a plain idempotency key, which is not a valid
+/// pass.
 pub(super) fn issue(v: &Visit, order: &str) -> String {
     let end = sealed_form::now() + LIFE_SECONDS;
     sealed_form::seal_until(&*v.host, &purpose(order), &Form::new(), end)

@@ -65,7 +65,7 @@ fn path(order: &str) -> String {
 }
 
 /// Renders the button that commits the buyer to a bank transfer, with a note that the bank details
-/// follow.
+/// follow. `page` is the path to return to if the total has changed.
 fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order, page)) }
 }

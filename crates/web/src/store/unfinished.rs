@@ -37,7 +37,8 @@ pub(super) fn note_placed(v: &Visit, order: &OrderBody, key: &str) {
 }
 
 /// Sets a cookie for an unpaid order until its payment deadline, or deletes the cookie for any
-/// other status. `click` is the hash of the order's idempotency key.
+/// other status. `click` is the hash of the order's idempotency key. `None` keeps the stored hash.
+/// Without a deadline, the cookie lasts `OPEN_ENDED_SECONDS`.
 fn remember(v: &Visit, order: &OrderBody, click: Option<String>) {
     let mut cookies = v.cookies.lock();
     if order.status != OrderStatus::PaymentPending {
@@ -127,7 +128,8 @@ pub(super) fn answer(v: &Visit) -> Markup {
     html! { @if v.form().contains_key(ANOTHER) { (hidden(ANOTHER, "true")) } }
 }
 
-/// Renders the page that asks whether to continue with this unpaid order or to place another.
+/// Renders the page that asks whether to continue with this unpaid order or to place another. Its
+/// status is 409.
 fn question(v: &Visit, order: &OrderBody) -> Page {
     let title = text!(v, "unfinished-repeated");
     let body = html! {

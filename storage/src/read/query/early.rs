@@ -10,7 +10,7 @@ use super::ReadView;
 impl ReadView {
     /// Returns the refusal that the rules would certainly give this order, wishlist item or
     /// waitlist entry. `None` means that the command must be proposed, and may still be refused.
-    /// See [`early_refusal`].
+    /// `clock` is this node's time, if it can be trusted. See [`early_refusal`].
     #[inline(never)]
     pub fn early_refusal(&self, command: &Command, clock: Option<Millis>) -> Option<Refusal> {
         early_refusal(self, command, self.applied().now, clock)

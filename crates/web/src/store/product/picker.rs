@@ -12,7 +12,8 @@ use crate::store::buy::AMONG;
 use crate::visit::{Visit, price_field_of};
 
 /// Renders the inputs for choosing a variant. If every variant has several options, they are
-/// grouped by colour, and the style sheet shows only the chosen colour's sizes.
+/// grouped by colour, and the style sheet shows only the chosen colour's sizes. `country` is the
+/// shipping destination, for the costs of variants whose prices differ.
 pub(super) fn picker<'a>(
     v: &Visit,
     product: &ProductBody,

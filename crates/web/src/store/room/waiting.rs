@@ -19,7 +19,8 @@ use crate::url;
 use crate::visit::Visit;
 
 /// Renders the waiting room for an entry that is still waiting in a draw or on a waitlist. Returns
-/// the page's title and content.
+/// the page's title and content. Fails with `NotFound` if the entry's waitlist is not among the
+/// sale's.
 pub(super) async fn view(
     v: &Visit,
     entry: &Entry,
