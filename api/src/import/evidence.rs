@@ -53,6 +53,7 @@ impl StatusColumns {
     /// Finds by their titles the columns that can mark a shipping label as voided or as a return:
     /// those with a status word, and yes/no columns. Considers only columns that the import does
     /// not otherwise read, and skips the status and refund columns of this shop's order export.
+    /// Also skips columns about the goods, the buyer or the payment (`OTHER_SUBJECT`).
     pub(super) fn of(table: &Table) -> Self {
         let has = |title: &str, words: &str| {
             words.split_whitespace().any(|it| title.to_lowercase().contains(it))

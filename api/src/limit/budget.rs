@@ -146,7 +146,8 @@ pub(crate) struct Budgets {
 
 impl Budgets {
     /// Creates the concurrency and memory limits for all classes of request. Only the number of
-    /// concurrent purchases is configurable.
+    /// concurrent purchases is configurable. `connections` is used to close stalled connections
+    /// when memory is short.
     pub(crate) fn new(purchase_slots: usize, connections: Arc<Connections>) -> Self {
         Self {
             connections,
@@ -177,7 +178,8 @@ impl Budgets {
     }
 
     /// Takes a slot for a request that waits for this node to reach a revision. Fails with
-    /// `revision_not_reached` if none is free.
+    /// `revision_not_reached` if none is free. Holders with and without a token use separate pools.
+    /// In a busy pool, `holder` is limited to its network's share.
     pub(crate) fn wait(&self, holder: Holder) -> Result<Lease, Problem> {
         let places = if holder.has_token { &self.waits } else { &self.public_waits };
         places.try_take(holder.network, 1).ok_or_else(|| Problem::new(Code::RevisionNotReached))
@@ -250,7 +252,8 @@ impl Budgets {
 
     /// Reserves memory for a request body of up to `bytes`, and fails with `overloaded` if none
     /// becomes free within a second. Returns `None` at once for a small body, which needs no
-    /// reservation.
+    /// reservation. Holders with and without a token use separate pools. In a busy pool, `holder`
+    /// is limited to its network's share.
     pub(crate) async fn room(&self, bytes: usize, holder: Holder) -> Result<Permit, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);
@@ -263,7 +266,8 @@ impl Budgets {
     /// Returns `body` with a memory reservation that lasts until it is sent. A client that does not
     /// read holds that memory while it stays connected, so this may close a stalled connection when
     /// memory is short, and fails with `overloaded` when none is left. A small body needs no
-    /// reservation.
+    /// reservation. Holders with and without a token use separate pools. In a busy pool, `holder`
+    /// is limited to its network's share.
     pub(crate) fn unsent(&self, body: Bytes, holder: Holder) -> Result<Bytes, Problem> {
         if body.len() <= SMALL_BODY_BYTES {
             return Ok(body);
@@ -276,7 +280,8 @@ impl Budgets {
 
     /// Reserves `bytes` of download memory, then calls `read` and returns its data, which holds the
     /// reservation until it is sent. May close a stalled connection to free memory. Returns `None`
-    /// if the wait for memory times out, or if `read` returns `None`.
+    /// if the wait for memory times out, or if `read` returns `None`. In a busy pool, `holder` is
+    /// limited to its network's share.
     pub(crate) async fn unsent_part(
         &self,
         bytes: usize,
@@ -289,7 +294,8 @@ impl Budgets {
     }
 
     /// Waits, without a timeout, for one of the permits that limit how many picture chunks are
-    /// proposed to the cluster at once.
+    /// proposed to the cluster at once. Never returns `None`, because the semaphore is never
+    /// closed.
     pub(crate) async fn propose_chunk(&self) -> Option<SemaphorePermit<'_>> {
         self.chunks_proposed.acquire().await.ok()
     }

@@ -133,7 +133,8 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
 }
 
 /// Returns the caller whom a browser's refresh token names. Returns `None` if the token is missing,
-/// invalid or outdated, or its session has ended. Issues no new token.
+/// invalid or older than the session's previous token, or if the session has ended. Issues no new
+/// token.
 fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let token = RefreshToken::parse(tokens.refresh.as_ref()?)?;
     app.keyring.follow().ok()?;

@@ -11,12 +11,14 @@ use firstcome_domain::View as _;
 use firstcome_domain::product::Product;
 use firstcome_storage::query::ReadView;
 
-/// Fills in `images` for the variants of a product.
+/// Fills in `images` for the variants of a product. A variant that inherits its pictures gets an
+/// empty list.
 pub(crate) fn add_to_product(view: &ReadView, product: &mut ProductBody) {
     product.variants.iter_mut().for_each(|it| it.images = own_images(view, &it.id));
 }
 
-/// Fills in `images` for the variants of a sale.
+/// Fills in `images` for the variants of a sale. A variant that inherits its pictures gets an empty
+/// list.
 pub(crate) fn add_to_sale(view: &ReadView, sale: &mut SaleBody) {
     sale.variants.iter_mut().for_each(|it| it.images = own_images(view, &it.product_id));
 }

@@ -9,7 +9,8 @@ use http::header::CACHE_CONTROL;
 /// The longest challenge token that is answered. Real tokens need only 128 bits.
 const TOKEN_CHARS_MAX: usize = 256;
 
-/// Answers an ACME HTTP-01 challenge. Returns `None` if `path` is not a challenge path.
+/// Answers an ACME HTTP-01 challenge. Returns `None` if `path` is not a challenge path. Responds
+/// with 404 if the shop does not order its own certificates.
 pub(super) fn respond(path: &str, site: &Site) -> Option<Response> {
     let token = path.strip_prefix(CHALLENGE_PATH)?;
     Some(answer(Some(token).filter(|_| site.orders_certificates()), site.thumbprint()))

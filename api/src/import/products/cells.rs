@@ -268,7 +268,8 @@ impl<'a> Reader<'a> {
 
 /// Parses a price-like cell into hundredths, in any locale and ignoring a currency or a minus sign.
 /// A separator before exactly three digits groups thousands. Returns `None` if the cell is not a
-/// number.
+/// number, has more than four characters around it, or has a lowercase ASCII letter other than `k`,
+/// `r` or `z`, as in `5 pcs` or `5 eur`.
 pub(super) fn amount(cell: &str) -> Option<u64> {
     let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
     let is_number = cell.chars().count() - number.chars().count() <= 4

@@ -216,7 +216,8 @@ impl Slots {
     }
 
     /// Builds the guard for a slot that the caller has already counted. The connection starts as
-    /// busy, so it cannot be evicted yet.
+    /// busy, so it cannot be evicted yet. `scope` says which requests it may make, and `address` is
+    /// the one it was counted against, if any.
     fn slot(&self, scope: Scope, address: Option<IpAddr>) -> Slot {
         let (connections, eviction) = (Arc::clone(&self.connections), Arc::default());
         Slot { connections, scope, address, eviction, activity: Some(Activity::Busy), number: None }

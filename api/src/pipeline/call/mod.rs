@@ -93,7 +93,8 @@ impl Call {
     }
 
     /// Derives a secret for `subject` from a cluster key and the client's idempotency `key`, so
-    /// that a retry gets the same secret without it being stored.
+    /// that a retry gets the same secret without it being stored. Fails with `not_ready` if that
+    /// cluster key is not loaded.
     pub(crate) fn secret_of(&self, key: &str, subject: &[u8]) -> Result<[u8; 32], Problem> {
         let mut mac = self.fingerprint_key()?;
         // A fingerprint begins with the name of a route instead, so none is equal to a secret.

@@ -300,7 +300,9 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 
-/// Builds the buyer's view of an order, with its address and withdrawal names decrypted.
+/// Builds the buyer's view of an order, with its address and withdrawal names decrypted. `key` is
+/// the buyer's data key. If it is missing or does not fit, an order with an address fails, while
+/// withdrawal names are only left out.
 pub(crate) fn for_owner(key: Option<&DataKey>, order: &Order) -> Result<OrderBody, Problem> {
     let address = order.address.as_ref().map(|sealed| open_address(key, sealed, order.id));
     let mut body = OrderBody::of(order).with_address(address.transpose()?);

@@ -241,7 +241,8 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
 }
 
 /// Returns the URL of the buyer's order page in the external shop, or `None` unless the order is
-/// paid there or awaits a transfer.
+/// paid there or awaits a transfer. Also returns `None` if no link is stored, or it cannot be
+/// decrypted.
 fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
     let Some(external) = &order.payment.extra.external else { return Ok(None) };
     let paying = external.links.iter().find(|it| it.phase.pays());

@@ -83,7 +83,8 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    /// Validates the name and lines of a withdrawal, and reports errors in `fields`.
+    /// Validates the name and lines of a withdrawal, and reports errors in `fields`. Without
+    /// `lines`, the withdrawal covers all remaining units.
     pub(crate) fn read(name: &str, lines: Option<&[NewLine]>, fields: &mut Fields) -> Self {
         let name = fields.text("/name", name, NAME_CHARS_MAX, false);
         Self { name, lines: lines.map(|lines| lines_of_order(lines, fields)).unwrap_or_default() }

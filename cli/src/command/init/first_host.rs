@@ -204,7 +204,7 @@ async fn install(
 
 /// Checks that the data which `uninstall` has kept in `dir` may be used again. Fails if the master
 /// key file is missing, or if a node with that key still answers at one of the IP addresses of
-/// `url`.
+/// `url`, on `peer_port`. `address` is this host's own, and is only used in resolving the name.
 async fn require_reopenable(
     paths: &InstallPaths,
     dir: &Path,
