@@ -30,8 +30,9 @@ and payments, mail and webhooks are held. Next:
   2. On the other machines, one by one, with empty data directories: firstcome cluster join
      (on hosts that `init --address` or `join` set up: sudo firstcome join)
   3. Compare with your payment provider, and correct the stock: firstcome payment reconcile
+     Record lost bank transfers, shipments and refunds again, or goods and money can go out twice.
   4. firstcome alarm clear restored
-  5. firstcome sale resume, firstcome product offer
+  5. firstcome product offer, firstcome sale resume
 See `firstcome manual runbook/reopen`.";
 
 /// What an operator must do where no archive does it.

@@ -44,8 +44,9 @@ and API keys are revoked, and passwords are those of the backup. To reopen it (`
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
   3. Look for payments whose orders are missing, and correct the stock: firstcome payment reconcile
+     Record lost bank transfers, shipments and refunds again, or goods and money can go out twice.
   4. Open the shop: firstcome alarm clear restored
-  5. Resume its sales and offer its products: firstcome sale resume, firstcome product offer";
+  5. Offer its products and resume its sales: firstcome product offer, firstcome sale resume";
 
 const ABOUT_A_COPY: &str = "\
 This is a copy for a rehearsal. It sends no mail, calls no webhook or provider, orders no certificate and
