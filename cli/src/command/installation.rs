@@ -66,7 +66,8 @@ pub(super) fn require_address(
     Err(ExitError::new(Exit::Refused, message))
 }
 
-/// Returns a client of this host's node, with an admin token that is signed with the master key.
+/// Returns a client of this host's node, with an admin token that is signed with the master key and
+/// expires after `TOKEN_SECONDS`. Fails if the key file cannot be loaded.
 pub(super) fn local_client(paths: &InstallPaths, config: &Config) -> anyhow::Result<Client> {
     let keys = credentials::derive(&credentials::load(&paths.key_file())?)?;
     let token = keys.mint(credentials::fresh_user(), Role::Admin, TOKEN_SECONDS);

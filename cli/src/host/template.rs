@@ -51,7 +51,8 @@ impl Template {
 }
 
 /// Makes a path absolute for use in a systemd unit, and resolves symbolic links in the part that
-/// exists. Fails if it has characters that systemd would interpret, or an unresolved `..`.
+/// exists. Fails if it is not UTF-8, has characters that systemd would interpret, or has an
+/// unresolved `..` before its last component.
 pub(crate) fn absolute(path: &Path) -> Result<String, ExitError> {
     let unusable =
         |why: &str| ExitError::new(Exit::Usage, format!("cannot use {}: {why}", path.display()));

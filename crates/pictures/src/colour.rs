@@ -15,8 +15,9 @@ use crate::Error;
 const SRGB_GAMMA: std::ops::Range<f32> = 0.44..0.47;
 
 /// Returns the transform that converts a picture's colours to sRGB, from its `embedded` ICC profile
-/// or a PNG's gamma. Returns `None` if neither applies, so that sRGB is assumed. Fails for a CMYK
-/// JPEG with a CMYK profile, or if no transform can be built from the profile.
+/// or else a PNG's gamma. Ignores a profile that cannot be parsed or has an unsuitable colour
+/// space. Returns `None` if neither applies, so that sRGB is assumed. Fails for a CMYK JPEG with a
+/// CMYK profile, or if no transform can be built from the chosen profile.
 pub(crate) fn to_srgb(
     (file, format): (&[u8], ImageFormat),
     embedded: Option<&[u8]>,

@@ -40,9 +40,10 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     }
 }
 
-/// Renders notices about an order in the external shop: it is closing, awaits a transfer, was paid
-/// late or with a different total, or is handled there. Loads and shows the link to that shop only
-/// if the order is paid or awaits a transfer. Empty for other orders.
+/// Renders notices about an order in the external shop: it is closing, awaits a transfer, or is
+/// paid and handled there. A late payment or a different total is shown only while our order is
+/// unpaid. Loads and shows the link to that shop if the order is paid, or awaits a transfer and is
+/// not closing. Empty without an external payment.
 pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) =
