@@ -46,7 +46,8 @@ impl File {
         self.markdown()?.lines().next()?.strip_prefix("# ")
     }
 
-    /// Returns the file that a relative link in this page points to, or `None` if the manual lacks it.
+    /// Returns the file that a relative link in this page points to, or `None` if the manual lacks
+    /// it. Ignores any `#fragment`; a link that is only a fragment gives `None`.
     pub fn follow(&self, link: &str) -> Option<&'static Self> {
         let mut parts: Vec<_> = self.path.split('/').collect();
         parts.pop();

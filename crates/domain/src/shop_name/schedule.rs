@@ -65,9 +65,10 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
 }
 
 /// Returns the milliseconds until the next certificate order, after a failure that `entry` does not
-/// count yet. The wait grows with earlier failures, unless the authority named a delay. After a
-/// failed connection, it ends by the time the certificate expires, but lasts at least
-/// `RECONNECT_MS`.
+/// count yet. The wait grows with earlier failures, unless the authority named a delay, which is
+/// clamped between `RECONNECT_MS` and `RETRY_AFTER_MAX_MS`. After a failed connection, it ends by
+/// the time the certificate expires, but lasts at least `RECONNECT_MS`, and exactly that without a
+/// certificate.
 fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
     let back_off = |earlier: u32| {
         let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));

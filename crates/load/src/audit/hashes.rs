@@ -19,7 +19,7 @@ pub(crate) struct Hashes(BTreeMap<String, Option<String>>);
 impl Hashes {
     /// Polls until every node reports a hash, two hashes differ, or [`CATCH_UP_LIMIT`] has passed.
     /// Returns the last state hashes read in all three cases, so the caller must check that they
-    /// are equal.
+    /// are equal. Fails if the hashes cannot be read.
     pub(crate) async fn read(admin: &Client) -> anyhow::Result<Self> {
         let deadline = Instant::now() + CATCH_UP_LIMIT;
         loop {

@@ -178,9 +178,10 @@ impl Browser {
     }
 
     /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
-    /// `retried` with each reason, and counts the node's refusals of GETs and order forms in the
-    /// log. Pauses before each retry, going by the delay that the page names, or else
-    /// `RETRY_SECONDS`. If that page has a pending form, the retry posts it in place of `form`.
+    /// `retried` with each reason, and for GETs and order forms counts it in the log, unless it is
+    /// one of `PROVIDER_CODES`. Pauses before each retry, going by the delay that the page names,
+    /// or else `RETRY_SECONDS`. If that page has a pending form, the retry posts it in place of
+    /// `form`.
     async fn send_with_retries(
         &mut self,
         path: &str,

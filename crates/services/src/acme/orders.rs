@@ -45,9 +45,10 @@ pub(super) struct Orders<'a> {
 }
 
 impl Orders<'_> {
-    /// Orders each certificate when it is due, while this node is the leader. Orders none below the
-    /// level of `Feature::Acme`, and only the first name's below that of `Feature::Names`. From
-    /// that level on, also creates the list of domain names if it is missing. Never returns.
+    /// Orders each certificate when it is due, while this node is the leader and has loaded the
+    /// keyring. Orders none below the level of `Feature::Acme`, and only the first name's below
+    /// that of `Feature::Names`. From that level on, also creates the list of domain names if it is
+    /// missing. Never returns.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
         // When the order of each name began to wait for its addresses.
@@ -88,7 +89,8 @@ impl Orders<'_> {
     }
 
     /// Returns whether a certificate should be ordered for the name now: its scheduled time has
-    /// come, or the configured authority has changed and has not been tried yet.
+    /// come, or its certificate is from another authority than the configured one, and no order has
+    /// failed or begun since it was issued.
     fn is_due(&self, entry: &ListedName) -> bool {
         let is_of_other_authority =
             entry.certificate.as_ref().is_some_and(|it| it.directory != self.directory);
@@ -113,7 +115,8 @@ impl Orders<'_> {
     /// only registers one. Before ordering, probes the name's addresses and records those that
     /// answer. Returns `Waiting` if the order is put off, mainly while the probe fails, and
     /// otherwise `Idle`. `waited` is how long the order has been put off; beyond
-    /// `probe_wait_limit`, it is placed anyway.
+    /// `probe_wait_limit`, it is placed anyway. A name that only waits for its addresses is ordered
+    /// early once they answer; until then, the call sleeps for `RENEWAL_WAIT` and returns `Idle`.
     async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
         // A new leader may not have applied the last result yet.
         if self.pending(name).is_none()

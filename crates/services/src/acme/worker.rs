@@ -38,8 +38,9 @@ pub(crate) fn keep_certificates(
     }
 }
 
-/// Keeps the names and certificates that this node serves in sync with the replicated state. Never
-/// returns.
+/// Keeps the names and certificates that this node serves in sync with the replicated state.
+/// Certificates are installed only once the keyring is loaded, and an unusable one is not tried
+/// again until the stored certificates change. Never returns.
 async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Certificates) {
     let mut served: Vec<AcmeCertificate> = Vec::new();
     loop {

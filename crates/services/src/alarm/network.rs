@@ -16,8 +16,8 @@ pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     leader.vitals.as_ref()?.is_stalled.then(|| format!("{} leads, but cannot commit", leader.name))
 }
 
-/// Returns an alarm text if the member is unreachable, unless it is known to be running behind a
-/// blocked link.
+/// Returns an alarm text if the member is unreachable, unless it is known to be running and this
+/// node's own link to it is blocked.
 pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let mut failing = failing(cluster, LinkState::Blocked);
     let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));

@@ -86,7 +86,8 @@ impl OutageMail {
 
     /// Polls the members, and mails the current alarms directly to the admins. Returns whether any
     /// mail was accepted, and if so saves `now` to a file so that a restart does not repeat the
-    /// mail. Sends nothing and returns `false` if there is no alarm or no mail transport.
+    /// mail. Sends nothing and returns `false` if there is no alarm or no mail transport, or if
+    /// loading the keyring fails.
     async fn send(&self, now: Millis) -> bool {
         let cluster = self.node.poll_members().await;
         let alarms: Vec<_> = find(&self.node, &cluster, now).iter().map(Raised::to_text).collect();

@@ -186,7 +186,7 @@ impl Schedule<'_> {
     }
 
     /// Deletes this node's backups that the retention policy does not keep. If a backup was just
-    /// `saved`, also deletes the expired backups of former members.
+    /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> io::Result<()> {
         let Self { node, store, options } = *self;
         let own = store.list(node.name()).await?;
@@ -215,8 +215,9 @@ impl Schedule<'_> {
     }
 
     /// Deletes this node's oldest backups, but never the newest, until the backup directory has
-    /// enough free space. If `is_for_backup`, that includes room for one more backup. Does nothing
-    /// for a bucket, without `backup.retention`, or while deleting is unsafe.
+    /// enough free space. If `is_for_backup`, that includes room for one more backup of the newest
+    /// one's size. Stops silently if listing or deleting fails. Does nothing for a bucket, without
+    /// `backup.retention`, or while deleting is unsafe.
     async fn make_room(&self, is_for_backup: bool) {
         let Store::Directory(directory) = self.store else { return };
         if self.options.retention.is_zero() || (!is_for_backup && !directory.is_short_of(0).await) {

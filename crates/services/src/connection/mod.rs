@@ -76,8 +76,9 @@ impl Connections {
     }
 
     /// Reconfigures each service whose stored connection has changed. In-flight calls finish with
-    /// the old settings. If the new settings are invalid, logs an error and keeps the old ones.
-    /// Does nothing until the keyring is loaded.
+    /// the old settings. If the new settings are invalid, logs an error and keeps the old ones,
+    /// without another try until the stored connection changes. Does nothing until the keyring is
+    /// loaded.
     pub fn follow(&self) {
         if !matches!(self.keyring.follow(), Ok(true)) {
             return;
@@ -114,7 +115,8 @@ impl Connections {
         Ok(())
     }
 
-    /// Decrypts and parses the settings of a connection. Returns the default if they are damaged.
+    /// Decrypts and parses the settings of a connection. Returns the default if they are damaged,
+    /// or their key is unknown.
     fn open<T: DeserializeOwned + Default>(&self, row: &Connection) -> T {
         let plain = open_credentials(&self.keyring.keys(), row.service.as_str(), &row.sealed);
         plain.and_then(|plain| serde_json::from_slice(&plain).ok()).unwrap_or_default()
