@@ -84,8 +84,8 @@ pub(crate) fn revoke<V: View>(draft: &mut Draft<'_, V>, sent_for: (CodePurpose, 
     }
 }
 
-/// Moves an account's reset links and sign-in codes to the new hash of its address, so that they still
-/// work.
+/// Moves an account's reset links and sign-in codes to the new hash of its address, so that they
+/// still work. They replace any row of the same kind that `to` already has.
 pub(crate) fn move_codes<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: EmailIndex) {
     if from == to {
         return;

@@ -145,7 +145,8 @@ fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
     draft.delete::<ImageSizes>(image);
 }
 
-/// Joins a picture's stored chunks into the file that was uploaded.
+/// Joins a picture's stored chunks into the file that was uploaded. A missing chunk is skipped
+/// without an error.
 pub fn file_of(view: &impl View, image: &Image) -> Vec<u8> {
     let mut file = Vec::new();
     for chunk in image.chunks().filter_map(|number| view.get::<ImageChunk>((image.id, number))) {

@@ -32,7 +32,7 @@ pub(crate) fn concerns<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: 
 
 /// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if its
 /// address was exported and the label is not marked yet. Call this before changing the address or
-/// the contents of the parcel.
+/// the contents of the parcel. The caller must write the order.
 pub(crate) fn outdate<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if !order.extra.is_label_outdated && may_have_label(draft, order) {
         (order.extra.is_label_outdated, order.extra.had_label) = (true, true);

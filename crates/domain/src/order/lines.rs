@@ -25,7 +25,8 @@ impl Order {
     }
 
     /// Returns whether a line has units that this shop has yet to ship or hand over. False for an
-    /// order that was paid in the other shop, which fulfills it.
+    /// order that was paid in the other shop, which fulfills it. A line that needs no shipping
+    /// stays outstanding after the parcel with the other lines has shipped.
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
             && !self.is_paid_elsewhere()

@@ -160,8 +160,9 @@ impl Rule for ReturnReceive {
 }
 
 /// Limits a return to the units that staff received, and returns how many of each line to scrap.
-/// Refuses more units than the request announced. An empty `received` leaves the return as
-/// requested, and returns an empty list.
+/// Refuses more units than the request announced, a line that is not in the order, an invalid
+/// quantity, or too many lines. An empty `received` leaves the return as requested, and returns an
+/// empty list.
 fn narrow(order: &mut Order, received: &[ReceivedLine]) -> Result<Vec<u32>, Refusal> {
     if received.is_empty() {
         return Ok(Vec::new());

@@ -209,7 +209,8 @@ impl Order {
 }
 
 /// Subtracts `less` from `amounts`, and returns the remaining gross amount and tax for each rate in
-/// `amounts`.
+/// `amounts`. That tax is the difference of the two rounded taxes, so it can differ from the tax on
+/// the remainder.
 fn taxed(amounts: &ByRate, less: &ByRate) -> Taxed {
     let of_rate = |(rate, gross): (&u16, &i64)| {
         let less = less.get(rate).copied().unwrap_or(0);
@@ -239,7 +240,8 @@ fn tax_of(amounts: &ByRate) -> i64 {
     amounts.iter().map(|(rate, gross)| included_tax(*gross, *rate)).fold(0, i64::saturating_add)
 }
 
-/// Splits an amount in proportion to weights: by largest remainder, ties to the higher rate.
+/// Splits an amount in proportion to weights: by largest remainder, ties to the higher rate. The
+/// parts may not add up to `amount` if it is negative, or if the weights add up to 0.
 pub(crate) fn split(amount: i64, weights: &ByRate) -> ByRate {
     let total = i128::from(sum(weights));
     let (mut parts, mut remainders) = (ByRate::new(), Vec::new());

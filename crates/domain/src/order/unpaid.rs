@@ -69,7 +69,7 @@ pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> b
 /// Returns whether a paid, open order without a parcel or an undecided withdrawal can be treated as
 /// complete: the return window has passed since each of its sales closed, or since the payment for
 /// a line without a sale. False if one of its sales has no closing time, or without
-/// `Feature::LinesApart`.
+/// `Feature::LinesApart`. Lines with no units left are ignored.
 fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
         return false;

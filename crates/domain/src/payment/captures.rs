@@ -90,8 +90,8 @@ pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) 
     }
 }
 
-/// Returns a unique name for a new capture: the reference of the latest transfer if that is unused,
-/// and otherwise `outside` or `outside N`.
+/// Returns a unique name for a new capture: the reference of the latest unreversed transfer if that
+/// is unused, and otherwise `outside` or `outside N`.
 fn unused_name(payment: &Payment) -> String {
     let latest = payment.extra.balance.as_ref().and_then(|it| it.standing().next_back());
     let first = latest.and_then(|it| it.reference.clone()).unwrap_or_else(|| OUTSIDE.to_owned());

@@ -119,7 +119,8 @@ pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) 
 }
 
 /// Scraps as many available units as the order's lines name, or as many as are left. The external
-/// shop has shipped them although they were not sold here, so they must not be sold again.
+/// shop has shipped them although they were not sold here, so they must not be sold again. If a
+/// line's sale has closed, the units come from the product's general stock.
 fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     for line in &order.lines {
         let pool = free_units_of(draft, line.pool);

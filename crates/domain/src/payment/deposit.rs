@@ -128,8 +128,9 @@ pub(super) fn open_waiver(order: &Order) -> i64 {
     if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
 }
 
-/// Checks whether the deposit covers the order's total. Without an address, the total is not final,
-/// so no deposit pays the order.
+/// Checks whether the deposit covers the total of an unpaid order. An empty deposit never does,
+/// even if the total is 0. Without an address, the total is not final, so no deposit pays the
+/// order.
 fn is_covered(order: &Order) -> bool {
     order.payment.deposit() > 0 && order.amount_missing() == 0 && !order.lacks_address()
 }

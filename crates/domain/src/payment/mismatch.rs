@@ -53,8 +53,8 @@ pub fn stays_open_for_transfer(order: &Order, number: u32, transfer_ms: Option<i
     order.status == Status::PaymentPending && has_time && is_last && was_offered
 }
 
-/// Returns every difference in state or total between the order and its payment links, each with
-/// its link. Includes those that staff have accepted.
+/// Returns the differences in state or total between the order and its payment links, each with its
+/// link. A link has at most one. Includes those that staff have accepted.
 fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
     let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
     links.filter_map(|(number, link)| {

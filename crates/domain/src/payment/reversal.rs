@@ -91,7 +91,7 @@ impl TransferReverse {
 }
 
 /// Recomputes when the order was paid from its remaining transfers, if the reversed transfer had
-/// helped to pay it.
+/// helped to pay it. Keeps the old time if they do not cover the total less what staff waived.
 fn update_paid_at(order: &mut Order, reversed: &Transfer) {
     let Some(balance) = &order.payment.extra.balance else { return };
     if order.payment.is_from_balance(0) && order.paid_at() >= Some(reversed.received_at) {

@@ -50,6 +50,8 @@ impl ReminderList {
 
     /// Returns the next background task for this sale's reminders: extending their buyers'
     /// sessions, mailing them, or deleting them. Returns `None` if there is nothing to do now.
+    /// Mails wait while the product is a draft or discontinued. Once the sale is over or
+    /// `mail_until` is reached, only deleting is left.
     pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
         if sale.is_over(now) || self.mail_until <= now {

@@ -53,7 +53,8 @@ impl Transaction {
     }
 
     /// Builds the transaction for `part` minor units of a refund, with a proportional share of its
-    /// tax. A negative `part` gives a reversal.
+    /// tax. Its amount is `-part`, because the money leaves the shop. A `part` of 0 or less gives a
+    /// reversal.
     fn refund(order: &Order, refund: &RefundEntry, at: Millis, part: i64) -> Self {
         let kind = if part > 0 { TransactionKind::Refund } else { TransactionKind::Reversal };
         let amount = part.saturating_neg();

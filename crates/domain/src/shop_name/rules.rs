@@ -153,7 +153,8 @@ impl Rule for NameReport {
 }
 
 /// Creates the list of domain names from `name`, plus `www.` if `has_www`, and moves the existing
-/// certificate into it. Does nothing if the list exists. Refuses an invalid `name` even then.
+/// certificate into it. Leaves the `www.` name out if it would be too long. Does nothing if the
+/// list exists. Refuses an invalid `name` even then.
 fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Result<Done, Refusal> {
     require_name(name)?;
     if draft.get::<ShopNames>(()).is_some() {
