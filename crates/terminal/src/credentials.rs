@@ -170,7 +170,7 @@ pub fn add_version(file: &Path) -> anyhow::Result<u32> {
     Ok(version)
 }
 
-/// Returns a new user id.
+/// Returns a new user id, which is a time-ordered UUID (version 7).
 pub fn fresh_user() -> UserId {
     UserId::new(uuid::Uuid::now_v7().as_u128())
 }

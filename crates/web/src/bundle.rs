@@ -29,7 +29,9 @@ pub(super) fn bundle<'a>(modules: impl IntoIterator<Item = (&'a str, &'a str)>) 
     lines.join("\n") + "\n"
 }
 
-/// Checks whether a trimmed JavaScript line is neither empty nor a comment.
+/// Checks whether a trimmed JavaScript line is neither empty, a `//` comment nor a line of a `/**
+/// */` comment. A plain `/* */` comment counts as code, and any line that starts with an asterisk
+/// and a space counts as a comment.
 fn is_code(line: &str) -> bool {
     let is_comment = ["//", "* "].iter().any(|start| line.starts_with(start))
         || matches!(line, "/**" | "*" | "*/")

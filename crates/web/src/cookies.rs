@@ -139,19 +139,21 @@ impl Cookies {
         }
     }
 
-    /// Stores the chosen language in a cookie.
+    /// Stores the chosen language in a cookie that expires after `REFRESH_SECONDS`.
     pub(super) fn keep_language(&mut self, tag: &str) {
         self.set(LANGUAGE, tag, REFRESH_SECONDS);
     }
 
-    /// Stores the number of units in the cart in a cookie, if it has changed.
+    /// Stores the number of units in the cart in a cookie, if it has changed. The cookie expires
+    /// `REFRESH_SECONDS` after that change.
     pub(super) fn keep_count(&mut self, count: u32) {
         if std::mem::replace(&mut self.count, count) != count {
             self.set(COUNT, &count.to_string(), REFRESH_SECONDS);
         }
     }
 
-    /// Stores the id of the order placed from the cart in a cookie. `None` deletes the cookie.
+    /// Stores the id of the order placed from the cart in a cookie that expires after
+    /// `REFRESH_SECONDS`. `None` deletes the cookie.
     pub(super) fn keep_checkout(&mut self, order: Option<&str>) {
         self.set(CHECKOUT, order.unwrap_or_default(), order.map_or(0, |_| REFRESH_SECONDS));
         self.checkout = order.map(str::to_owned);

@@ -50,7 +50,8 @@ fn here(v: &Visit) -> String {
 
 /// Saves the submitted language in a cookie, and redirects back. For a logged-in buyer, also saves
 /// it in their account if the feature level allows, so that their mail uses it. Returns 404 if the
-/// shop does not offer the language.
+/// shop does not offer the language. Fails if the account cannot be updated, unless that is because
+/// the login has ended.
 pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
     let chosen = offered(&v.shop, v.form_value("language")).ok_or(PageError::NotFound)?;
     v.cookies.lock().keep_language(chosen.tag());

@@ -195,7 +195,8 @@ impl Remote {
         }
     }
 
-    /// Returns the master key that [`Self::client_of_key`] uses.
+    /// Loads the master key that [`Self::client_of_key`] uses: from `--key-file`, the environment,
+    /// a development node or this host. Fails if there is none.
     pub fn master_key(&self) -> Result<MasterKey, ExitError> {
         credentials::require_master(self.key_file.as_ref())
     }

@@ -64,7 +64,9 @@ impl ClientTls {
     }
 
     /// Builds the rustls configuration from the certificate files. The system's roots are loaded
-    /// only if `is_encrypted` and there is no `--ca`.
+    /// only if `is_encrypted` and there is no `--ca`. Only then are the `further` authorities
+    /// trusted too, and an unusable one is silently skipped. Without `--cert-key`, the private key
+    /// is read from the `--cert` file.
     pub fn config(&self, is_encrypted: bool) -> anyhow::Result<ClientConfig> {
         let mut roots = RootCertStore::empty();
         if let Some(file) = &self.ca {

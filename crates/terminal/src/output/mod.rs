@@ -200,9 +200,9 @@ pub fn table(headers: &[&str], rows: &[Vec<String>]) -> String {
     table.trim_fmt() + "\n"
 }
 
-/// Formats the field of a JSON value at the dotted `path` as text, or as `-` if it is missing.
-/// Money is written as on the command line. Read known fields of our API through their types
-/// instead.
+/// Formats the field of a JSON value at the dotted `path` as text, or as `-` if it is missing or
+/// null. The path cannot index a list. Money is written as on the command line. Read known fields
+/// of our API through their types instead.
 pub fn field(value: &Value, path: &str) -> String {
     let found = path.split('.').try_fold(value, |at, name| at.get(name));
     match found {

@@ -91,7 +91,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// Shows the address form again after a version conflict. It keeps the fields that staff changed
 /// and refreshes the others, so that correcting a phone number does not undo the buyer's new
 /// street. Reading the current address is an audited request, which is made only if the form had
-/// shown the address.
+/// shown the address. If the address is not read, or the visitor may not read it, all fields keep
+/// what was typed.
 async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     let shown = |name: &str| v.form().get(&format!("{SHOWN}{name}"));
     let mut current = None;

@@ -13,7 +13,8 @@ use crate::words::{SLOT, fill};
 
 /// Searches orders by free text, and keeps those in the chosen status, unless the text named an
 /// order by its number. Returns `None` if the text is empty or invalid, or if search is
-/// unavailable. A browser's prefetch fails with `Busy`, because searches are audited.
+/// unavailable. A browser's prefetch fails with `Busy`, because searches are audited. Text beyond
+/// `TEXT_CHARS_MAX` characters is silently dropped. The URL's `before` continues an earlier search.
 pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>, PageError> {
     if text.is_empty() || !v.offers(op::search_orders::OPERATION) {
         return Ok(None);
@@ -35,8 +36,8 @@ pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>
     Ok(Some(found))
 }
 
-/// Renders how far back an order search has looked, and a link that continues it with older orders.
-/// The link is left out once no older orders remain.
+/// Renders how far back an order search has looked, if it reports that, and a link that continues
+/// it with older orders. The link is left out once no older orders remain.
 pub(super) fn reach(v: &Visit, search: &OrderSearchBody) -> Markup {
     html! {
         @if let Some(at) = &search.searched_back_to {

@@ -24,8 +24,9 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Renders the form that asks how many returned units of each line are good and how many damaged.
-/// `seen` holds the hidden fields with the order's version.
+/// Renders the form that asks how many returned units are good and how many damaged, for each line
+/// that has units coming back. All count as good unless other values were submitted. `seen` holds
+/// the hidden fields with the order's version.
 fn receipt_form(v: &Visit, order: &OrderBody, seen: &Markup) -> Markup {
     let input = |name: String, label: String, default: u32| {
         let value = v.form().get(&name).cloned().unwrap_or_else(|| default.to_string());

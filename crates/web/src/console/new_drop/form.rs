@@ -153,9 +153,10 @@ impl Form<'_> {
     }
 
     /// Renders the inputs for the sale's units. A new product gets a grid of new variants and a
-    /// single count. An existing product gets the grid if that was submitted, or if it is still
-    /// unused and has no variants. Otherwise it gets a single count, or one for each variant with
-    /// the colours' picture fields.
+    /// single count. An existing product gets the grid if that was submitted. It also gets it in a
+    /// form not yet submitted, if it is unused, has no variants and `has_flags` holds. Otherwise it
+    /// gets a single count, or one for each variant with any picture fields that are offered for
+    /// its colours.
     fn units(&self) -> Markup {
         let v = self.v;
         let plain = |label: String| {

@@ -213,7 +213,8 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
     (product, cells.map_or(Units::Plain(stock), Units::New))
 }
 
-/// Reads the sale's units for an existing product from the submitted form.
+/// Reads the sale's units for an existing product from the submitted form. A submitted grid
+/// describes new variants, so its units are never checked against stock.
 ///
 /// Available stock is normally left to the API to check, because a resubmitted form would find its
 /// units gone. If the form also `hides` the product, stock is checked here: hiding happens first,
