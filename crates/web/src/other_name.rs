@@ -25,7 +25,7 @@ pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Respo
 }
 
 /// Checks whether a request must be served under the secondary DNS name, because a redirect would
-/// interrupt a form, a script, a payment or a signed-in buyer's order.
+/// interrupt a form, a script, a payment, or a signed-in buyer's order or place in line.
 fn stays<B>(request: &Request<B>) -> bool {
     let has = |name: &str, value: &str| request.headers().get(name).is_some_and(|it| it == value);
     let is_of_open_page = has("sec-fetch-site", "same-origin") && has("sec-fetch-dest", "empty");

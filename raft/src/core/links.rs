@@ -113,7 +113,8 @@ impl Links {
 
     /// Returns the measured links from this node to the other members, by member id. Each has its
     /// state and its shortest recent round trip. Omits members for which neither an answered ping
-    /// nor a fault has been recorded.
+    /// nor a fault has been recorded. A link's `is_heard` is stricter than [`Self::is_heard`]: the
+    /// contact must also have lasted `silence_max` without a break.
     pub(crate) fn own(&self) -> BTreeMap<u64, Link> {
         let link = |peer: &Peer| Link {
             state: peer.state(),
@@ -179,9 +180,9 @@ impl Topology {
         self.0.get(&(from, to)).copied().unwrap_or_default()
     }
 
-    /// Returns whether a member has working links, both ways, to a majority of the voters, leaving
-    /// out `without`. During a joint change, it needs a majority of both the old and the new
-    /// voters.
+    /// Returns whether member `id` has working links, both ways, to a majority of each set of
+    /// voters in `halves`: the old and the new set during a joint change. It counts as linked to
+    /// itself. `without` counts as unreachable, and does not reduce the majority needed.
     pub(crate) fn has_majority(
         &self,
         id: u64,

@@ -121,8 +121,9 @@ impl Core {
         self.is_stuck(self.commit_stall()) || told.is_some_and(|leader| leader.is_stalled)
     }
 
-    /// Describes the network fault between this node and the leader. Returns `None` if no fault
-    /// keeps requests from getting through.
+    /// Describes the network fault between this node and the leader: this node cannot call it, or
+    /// large packets are lost in either direction. Returns `None` otherwise, even if the leader
+    /// cannot call this node.
     fn leader_link_fault(&self, leader: u64) -> Option<&'static str> {
         let topology = self.links.topology(self.id());
         let states = [topology.state(self.id(), leader), topology.state(leader, self.id())];

@@ -239,7 +239,8 @@ pub(crate) async fn contact_certified(
 /// Sends one bootstrap request to `address`, and returns the reply and the node id in the peer's
 /// certificate, if any. The handshake carries `nonce` in place of a member id, so that a node can
 /// recognize its own probe: see [`super::clone_check`]. Fails with `ConnectionRefused` if the peer
-/// declines the handshake.
+/// declines the handshake. `limit` applies to each step of connecting and sending, and the reply
+/// may then take `HELLO_MAX`.
 pub(super) async fn call(
     address: &str,
     (keys, nonce): (&PeerKeys, u64),
@@ -408,7 +409,8 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
 /// second cluster by mistake: its cluster has no admin yet, and `hello` is from another cluster.
 /// That peer has proved that it has this node's key or authority, and expects one of its own
 /// members at this address. A restored or recovered cluster is never stopped, because it was made
-/// on purpose.
+/// on purpose. Does nothing unless a linearizable read confirms that there is no admin. The node
+/// stops even if the marker cannot be written.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A cluster that was restored or recovered was made on purpose.

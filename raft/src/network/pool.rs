@@ -41,7 +41,8 @@ impl ConnectionPool {
     }
 
     /// Returns the pooled connection to a member for files of the order archive, creating it on
-    /// first use. It is separate because those files would hold up heartbeats.
+    /// first use. It is separate because those files would hold up heartbeats. `address` is ignored
+    /// if the pool already has connections to that member.
     pub(crate) fn files(&self, id: u64, address: &Address) -> RpcClient {
         let mut connections = self.connections.lock();
         connections.entry(id).or_insert_with(|| self.open(id, address)).files.clone()

@@ -157,9 +157,10 @@ pub(crate) async fn propose_with_retries(
 }
 
 /// Makes one attempt, within `left`, to have the current leader decide a command. A command with an
-/// idempotency key (`is_keyed`) stops waiting when the leader changes, so that it can be retried. A
-/// command without a key cannot be retried once sent, so it fails with `NotLeader` instead of going
-/// to a silent leader. Fails with `NoQuorum` if no leader is known after a short wait.
+/// idempotency key (`is_keyed`) fails with `Unknown` when the leader changes, so that it can be
+/// retried; it may have been decided all the same. A command without a key cannot be retried once
+/// sent, so it fails with `NotLeader` instead of going to a silent leader. Fails with `NoQuorum` if
+/// no leader is known after a short wait.
 async fn attempt(
     core: &Arc<Core>,
     command: Bytes,

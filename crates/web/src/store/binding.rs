@@ -111,7 +111,8 @@ pub(super) fn is_not_payable(error: &PageError) -> bool {
     )
 }
 
-/// Redirects back to `page` with a notice that the order's total has changed.
+/// Redirects back to `page` with a notice that the order's total has changed. `page` must have no
+/// query string.
 pub(super) fn total_changed(page: &str) -> Page {
     Page::Redirect(format!("{page}?changed=total"))
 }

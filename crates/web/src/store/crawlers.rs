@@ -46,7 +46,8 @@ pub(super) fn robots(v: &Visit) -> Page {
 
 /// Renders the XML sitemap with the home page, current and sold-out sales, and products, except
 /// what needs an access code. Returns 404 if the shop has no `url`. It reads without a token, so it
-/// cannot contain a draft.
+/// cannot contain a draft. It lists only one page of sales per state, and `PRODUCT_PAGES_MAX` pages
+/// of products.
 pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     let home = v.shop.absolute("/").ok_or(PageError::NotFound)?;
     let mut sales = current_sales(v).await?;

@@ -28,7 +28,8 @@ pub(super) fn shown(items: &[WishBody]) -> String {
 }
 
 /// Reads the items of the submitted cart form, each with its displayed and its entered quantity.
-/// Fails if an entered quantity is invalid.
+/// Fails if an entered quantity is invalid. Skips malformed pairs in the hidden field, and an item
+/// without a quantity input keeps its displayed quantity.
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
         // A page of an earlier release has the unit price between the id and the quantity.
@@ -62,7 +63,8 @@ pub(super) fn typed(v: &Visit, field: &str, otherwise: u32) -> Result<u32, PageE
     })
 }
 
-/// Sets the quantity of a cart item. 0 removes it.
+/// Sets the cart's quantity of the sale or product `target`, adding it if it is not there. 0
+/// removes it.
 pub(super) async fn set(v: &Visit, target: &str, quantity: u32) -> Result<(), PageError> {
     if quantity == 0 {
         v.send(op::remove_wishlist_item(target)).await

@@ -60,7 +60,8 @@ fn disclose(sale: &mut SaleBody) {
 }
 
 /// Turns a draft's storefront page into a private preview for staff. Its banner links back to the
-/// console, and has a publish button unless the product is a variant.
+/// console, and has a publish button unless the product is a variant. `id` is the sale or product
+/// shown. A response that is not HTML, such as a redirect, is returned unchanged.
 fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
     let console = format!("/console{}", url::page_of(id));

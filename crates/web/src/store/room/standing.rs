@@ -13,7 +13,8 @@ use super::entry::Entry;
 use crate::format::number;
 use crate::visit::Visit;
 
-/// Renders the number of entries in a draw and the available units.
+/// Renders the number of entries in a draw and the available units. If the sale hides that figure,
+/// shows its stock level instead, or says that it is hidden.
 pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     html! {
         dl.facts {
@@ -24,7 +25,8 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
 }
 
 /// Checks whether a draw entry has missed out so far: no units are available, and its drawn place
-/// has not been reached.
+/// has not been reached. Returns `false` if it has no place yet, or the disclosed stock does not
+/// show that none are available.
 pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bool {
     let place = entry.draw.as_ref().and_then(|draw| draw.place);
     place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)
