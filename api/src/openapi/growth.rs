@@ -56,8 +56,9 @@ fn open(schema: &mut Value, enums: &BTreeSet<String>, found: &mut Vec<String>) {
     }
 }
 
-/// Makes `Event` a union: one schema for each type, such as `OrderPaidEvent`, and `OtherEvent` for the
-/// types that a later release adds.
+/// Makes `Event` a union: one schema for each type, such as `OrderPaidEvent`, and `OtherEvent` for
+/// the types that a later release adds. `reference` builds the `$ref` for a schema's name. Does
+/// nothing if there is no `Event` schema.
 pub(super) fn split_events(schemas: &mut Map<String, Value>, reference: fn(&str) -> Value) {
     let Some(mut other) = schemas.remove("Event") else { return };
     let mut kinds = Vec::new();

@@ -57,7 +57,8 @@ pub(crate) struct NodeHost {
 
 impl NodeHost {
     /// Authenticates a bearer token. Returns `None` if the token is invalid, its user is blocked,
-    /// or its session or API key is no longer valid.
+    /// or its session or API key is no longer valid. The client's address is not known here, so an
+    /// API key that is restricted to certain networks gives `None` too.
     async fn caller(&self, token: &str) -> Option<Caller> {
         let bearer = bearer::verify(&self.app.keys, &self.app.options.issuers, token).ok()?;
         identity::caller(&self.app, bearer, || None).await.ok()

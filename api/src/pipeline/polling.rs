@@ -59,8 +59,8 @@ fn ms_until(app: &App, at: Millis) -> i64 {
 }
 
 /// Returns the seconds that a client should wait before polling a sale again: half the time until
-/// the opening (`ahead_ms`), or more if the crowd or the `load` (0 to 1000) requires it, up to
-/// `SECONDS_MAX`.
+/// the opening (`ahead_ms`), or more if the crowd or the `load` (0 to 1000) requires it. The result
+/// is between `SECONDS_MIN` and `SECONDS_MAX`.
 fn interval(ahead_ms: i64, crowd: usize, load: u32) -> u32 {
     let early = u32::try_from(ahead_ms.max(0) / 2000).unwrap_or(u32::MAX);
     let crowd = u32::try_from(crowd / POLLS_PER_SECOND).unwrap_or(u32::MAX);

@@ -57,8 +57,9 @@ impl SearchText {
     }
 
     /// Calls `find` for each order number in the text, and collects the results. Banks drop spaces
-    /// and add line breaks, so if no whole word matches, substrings are tried too. The check letter
-    /// keeps chance matches rare.
+    /// and add line breaks, so if no whole word matches, substrings are tried too, except those
+    /// followed by a digit, which are more likely part of a tracking number. The check letter keeps
+    /// chance matches rare.
     pub(crate) fn find_by_numbers<T>(&self, find: impl Fn(OrderNumber) -> Option<T>) -> Vec<T> {
         let found = |texts: Vec<&str>| {
             let mut numbers: Vec<OrderNumber> =

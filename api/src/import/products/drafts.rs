@@ -23,7 +23,9 @@ pub(super) struct Publish {
 /// Returns `true` if the options in `publish` make public a product that would otherwise be a
 /// draft. `is_repeat` means that an earlier import of the same lines created the product. For a new
 /// draft, moves the warnings from `family` to `report`. Warnings never turn an existing product
-/// into a draft.
+/// into a draft. An existing draft stays hidden despite `publish` if no import warning can explain
+/// it, because then staff hid it. With a column mapping, any draft counts as explained. Leaving out
+/// the column that caused the warnings is enough to publish an unedited draft of the same lines.
 pub(super) fn decide(
     family: &mut Family,
     target: &Target,

@@ -186,6 +186,7 @@ impl Call {
     }
 
     /// Returns the languages that the shop offers, or English and Korean if it has configured none.
+    /// Returns an empty list if this node's state cannot be read.
     pub(crate) fn languages(&self) -> Vec<Locale> {
         self.app
             .node

@@ -93,7 +93,8 @@ pub(super) async fn confirm(
 
 /// Parses an entered sign-in code and computes its MAC, for the rules to verify. Fails with
 /// `email_code_invalid` if the code is malformed. A well-formed but wrong code is not an error
-/// here.
+/// here. Also fails if the keyring is not loaded, or if this node cannot catch up with the cluster
+/// while the key for codes is being rotated.
 async fn typed(
     call: &Call,
     address: (&EmailAddress, EmailIndex),

@@ -124,7 +124,8 @@ async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     Ok(Read { value: body, revision })
 }
 
-/// Returns the time range of the month that begins on `first`, in this time zone.
+/// Returns the time range of the month that begins on `first`, in this time zone. Returns `None` if
+/// either end is outside the supported range of dates.
 fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
     let start =
         |day: Date| Some(Millis::new(zone.to_timestamp(day.at(0, 0, 0, 0)).ok()?.as_millisecond()));

@@ -131,7 +131,8 @@ async fn scan(
 }
 
 /// Returns the order's external references: those of bank transfers and captures, the external
-/// shop's order number, and the tracking number.
+/// shop's order number, and the tracking number. Leaves out capture references that begin with
+/// `outside`, the placeholder that all orders share.
 fn references(order: &Order) -> impl Iterator<Item = &str> {
     let payment = &order.payment;
     let transfers = payment

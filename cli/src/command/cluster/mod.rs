@@ -133,8 +133,8 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Creates an invitation for one new host, and prints its token. Needs the master key. The token is
-/// a secret, because redeeming it yields that key.
+/// Creates an invitation for one new host, valid for an hour, and prints its token. Needs the
+/// master key. The token is a secret, because redeeming it yields that key.
 async fn invite(remote: Remote, format: Format) -> anyhow::Result<Exit> {
     let master = remote.master_key()?;
     let (token, InvitationBody { id, expires_at, .. }) =

@@ -85,9 +85,9 @@ pub(super) struct Request {
 }
 
 impl Args {
-    /// Validates the restore flags, and converts them to a request. Returns `None` without
-    /// `--from`. Fails for `--archive` without `--from`, and for `--force` with
-    /// `--connections drop`.
+    /// Validates the restore flags, and converts them to a request. Returns `None` unless both
+    /// `--from` and `--connections` are given. Fails for `--archive` without them, and for
+    /// `--force` with `--connections drop`.
     pub(super) fn into_request(self) -> Result<Option<Request>, ExitError> {
         match self.from.clone().zip(self.connections) {
             None if self.archive.is_named() => Err(usage("--archive has no effect without --from")),
@@ -198,7 +198,7 @@ impl Restore<'_> {
     }
 
     /// Returns `config` if this host's data was restored by an earlier run with the same arguments,
-    /// and fails otherwise.
+    /// and fails otherwise. Also fails without the backup's master key.
     fn resume(&self, config: Config) -> anyhow::Result<Config> {
         if !self.is_repeated() {
             return Err(existing_data_error(&config).into());
