@@ -38,9 +38,10 @@ struct Limits {
     gap: Duration,
 }
 
-/// Processes the reminders of sales in batches while this node is the leader: extends their buyers'
-/// sessions, queues the mails that are due, and deletes obsolete reminders. Sets the condition
-/// `REMINDERS_LATE` while mails are expected to be late. Never returns.
+/// Processes the reminders of sales in batches while this node is the leader and the shop is not on
+/// hold after a restore: extends their buyers' sessions, queues the mails that are due, and deletes
+/// obsolete reminders. Sets the condition `REMINDERS_LATE` while mails are expected to be late.
+/// Never returns.
 pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
     loop {
         let limits = Limits {

@@ -51,8 +51,9 @@ impl Pacer {
         self.limited_since.get_or_insert(now);
     }
 
-    /// Records a successful send that started at `began`. If it ends a period of rate limiting,
-    /// sets a slower sending pace from that period's length.
+    /// Records a successful send that started at `began`. Only a send that started after the relay
+    /// reported a limit ends that limit. It then sets a slower sending pace, from how long the
+    /// limit lasted and how many mails were accepted before it.
     pub(super) fn accepted(&mut self, began: Instant, now: Instant) {
         let took = now.saturating_duration_since(began);
         self.send_time = Some(self.send_time.map_or(took, |average| (average * 15 + took) / 16));

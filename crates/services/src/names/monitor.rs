@@ -137,7 +137,8 @@ fn is_active(site: &Site, node: &Node) -> bool {
 
 /// Periodically checks that the shop's DNS names lead to this shop, and stores newly reached
 /// addresses. The leader also stores a fault after repeated failures, and clears it on recovery.
-/// While `is_active` is false, nothing is probed, and the leader clears any fault. Never returns.
+/// While `is_active` is false, nothing is probed, and the leader clears any fault. Does nothing
+/// until the list of names is stored. Never returns.
 pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
     let (mut probed_at, mut probed_for) = (Millis::default(), None);
     // Whether the previous probe has failed, and whether all members served at that time.

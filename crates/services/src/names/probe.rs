@@ -129,7 +129,8 @@ impl AddressProbe {
 }
 
 impl NameProbe {
-    /// Describes how the probe of one address failed; `None` if it succeeded.
+    /// Describes how the probe of one address failed; `None` if it succeeded. If HTTP and HTTPS
+    /// failed in different ways, only the HTTP failure is described.
     pub(super) fn failure_of(&self, address: &AddressProbe) -> Option<String> {
         let (ip, [http, https]) = (address.ip, self.ports);
         let describe = |reply: Reply, ports: String| match reply {
@@ -144,8 +145,8 @@ impl NameProbe {
             .or_else(|| describe(address.https?, https.to_string()))
     }
 
-    /// Describes the failures of the name's addresses on both ports, or says that the name does not
-    /// resolve. Returns `None` if nothing failed.
+    /// Describes each of the name's addresses that failed over HTTP or HTTPS (see `failure_of`), or
+    /// says that the name does not resolve. Returns `None` if nothing failed.
     pub fn problem(&self) -> Option<String> {
         self.describe(|_| true)
     }

@@ -162,7 +162,8 @@ impl Providers {
     }
 }
 
-/// Converts an error about a setting into a validation error for the matching request field.
+/// Converts an error about a setting into a validation error for the matching request field. An
+/// error that matches no other field is reported for `/secret_key`.
 fn invalid(error: PaymentSetupError) -> Invalid {
     let (key, what) = match error {
         PaymentSetupError::Contradiction { key, what } => (key, what),

@@ -165,8 +165,8 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
 
 /// Writes the mail about a transfer that has not paid the order, because it is too small or the
 /// address is missing, and returns its subject. If the transfer made a reservation binding, the
-/// mail also confirms the order. Returns `None` if the transfer was reversed, or the order no
-/// longer waits for payment.
+/// mail also confirms the order. Returns `None` if the order holds no transferred money, as when
+/// all of it was reversed, or if it no longer waits for payment.
 fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     // If staff have reversed the transfer meanwhile, the mail about the reversal replaces this one.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;

@@ -132,7 +132,8 @@ impl MailWorker {
 
     /// Selects the due mails to send next, by priority and as far as the mailer has capacity beyond
     /// the `in_flight` sends. Skips the mails in `taken`. Bulk mails need `may_send_bulk`, and use
-    /// up rate limit slots. While a restored shop is on hold, only alarm mails are selected.
+    /// up rate limit slots unless the mailer is only probing the relay. While a restored shop is on
+    /// hold, only alarm mails are selected.
     fn due(
         &self,
         taken: &BTreeSet<EffectId>,

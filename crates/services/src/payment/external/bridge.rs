@@ -139,7 +139,8 @@ impl Bridge {
     }
 
     /// Checks the bridge's connection and that each item has a SKU, and reports what would keep
-    /// buyers from paying. If all is well and `sale.makes_order` is set, also creates and closes a
+    /// buyers from paying. A refused secret is a finding, but any other failure of the connection
+    /// test is an error. If all is well and `sale.makes_order` is set, also creates and closes a
     /// test order, since only that shows whether the bridge knows the SKUs.
     pub(super) async fn test_sale(
         &self,
@@ -162,7 +163,8 @@ impl Bridge {
 
     /// Creates a test order through the bridge, and closes it again. Adds a finding to `report` if
     /// the bridge refuses the order or its total or payment URL is wrong, and a warning if the
-    /// order could not be closed.
+    /// order could not be closed. Only a 422 counts as a refusal here. Any other failure to open
+    /// the order is an error: closing is still tried, but gives no warning.
     async fn test_order(
         &self,
         permit: &Permit<'_>,

@@ -28,9 +28,9 @@ const NOT_READY: CallError = CallError::refused("not_ready");
 impl ProviderCall<'_> {
     /// Creates, reads or changes the external shop's order for the payment link `number`, as `call`
     /// says, and returns the report to propose. A poll that finds no change schedules the next poll
-    /// instead. A wrong total records an incident, and makes the same cart fail for a while. A call
-    /// that may change the external order is first recorded in the log. If that fails, or this node
-    /// no longer leads, nothing is sent and the result is `Next::Nothing`.
+    /// instead. For `Open`, a wrong total records an incident, and makes the same cart fail for a
+    /// while. A call that may change the external order is first recorded in the log. If that
+    /// fails, or this node no longer leads, nothing is sent and the result is `Next::Nothing`.
     pub(super) async fn link(&self, number: u32, call: LinkCall) -> Result<Next, CallError> {
         let shop = self
             .other_shop

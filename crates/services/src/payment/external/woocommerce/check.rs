@@ -100,7 +100,9 @@ impl WooCommerce {
     }
 
     /// Checks the shop's currency, tax and payment method settings against the sale, and adds
-    /// problems to `report`. Tax and payment method settings that cannot be read are skipped.
+    /// problems to `report`. Tax and payment method settings that cannot be read are skipped, but a
+    /// failed request for the currency is an error. A shop without an enabled payment method is
+    /// reported only if `sale.makes_order` is set.
     async fn test_settings(
         &self,
         permit: &Permit<'_>,

@@ -41,7 +41,7 @@ pub(super) struct Response {
 }
 
 impl Response {
-    /// Returns the code of a WordPress error.
+    /// Returns the code of a WordPress error, or an empty string if the body has none.
     pub(super) fn code(&self) -> &str {
         self.body["code"].as_str().unwrap_or_default()
     }

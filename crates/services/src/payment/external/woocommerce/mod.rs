@@ -55,9 +55,9 @@ impl WooCommerce {
 
     /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
     /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order.
-    /// `Open` reuses an existing order. `Close` leaves a paid order alone, `Flag` a closed one, and
-    /// `Release` one that is not on hold. A custom status that does not show whether the order is
-    /// paid is recorded as an incident.
+    /// `Open` reuses an existing order. `Close` leaves an order alone that is paid or may stay open
+    /// for a bank transfer, `Flag` a closed one, and `Release` one that is not on hold. A custom
+    /// status that does not show whether the order is paid is recorded as an incident.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let LinkRequest { permit, call, order, link, .. } = *request;
         let found = match (self.find(request).await?, call) {
@@ -146,7 +146,9 @@ impl WooCommerce {
 
     /// Cancels a `WooCommerce` order, unless it is paid or may stay open for a bank transfer, and
     /// returns the resulting order. If the buyer paid just before this or an interrupted earlier
-    /// cancellation, restores the paid status, because `WooCommerce` cancels without a refund.
+    /// cancellation, restores the paid status, because `WooCommerce` cancels without a refund. A
+    /// bank transfer chosen at that moment puts the order back on hold, if it may stay open for
+    /// one.
     async fn close(
         &self,
         request: &LinkRequest<'_>,
