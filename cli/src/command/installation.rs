@@ -34,6 +34,9 @@ const TOKEN_SECONDS: u64 = 3600;
 const HOSTS: usize = 3;
 
 /// Parses and validates new settings in a temporary folder, before anything is written to the host.
+/// `text` is the content of `cluster.toml`, and `settings` supplies the files that it names. In the
+/// returned configuration, the paths of those files lead into that folder, which is deleted by
+/// then.
 pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
     let draft = tempfile::tempdir()?;
     let paths = InstallPaths::new(Some(draft.path()))?;
@@ -83,9 +86,9 @@ pub(super) struct Started {
 }
 
 impl Started {
-    /// Creates enough invitations to bring the shop to three hosts, and returns their tokens. Also
-    /// prints them, unless the output is JSON. Returns an empty list if the shop has three members
-    /// or more.
+    /// Creates enough invitations to bring the shop to three hosts, and returns their tokens, which
+    /// expire after an hour. Also prints them, unless the output is JSON. Returns an empty list if
+    /// the shop has three members or more.
     pub(super) async fn invite_hosts(&self) -> anyhow::Result<Vec<String>> {
         let mut tokens = Vec::new();
         for _ in self.installation.members.len()..HOSTS {

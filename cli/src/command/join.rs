@@ -148,8 +148,9 @@ fn own_settings(args: &Args) -> Result<SettingsFile, ExitError> {
 /// node's data. If a failed attempt may have redeemed the invitation, the file `join.secret` stays,
 /// so that the same token works again.
 ///
-/// `lost` holds the settings of this host's earlier node, if that lost its data or was removed. Its
-/// service is stopped first.
+/// `lost` holds the settings of this host's earlier node, if that lost its data or was removed.
+/// Under systemd, its service is stopped before the token is redeemed, and stays stopped if that
+/// fails.
 async fn install(
     paths: &InstallPaths,
     args: &Args,
@@ -232,7 +233,8 @@ async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
     Ok((echoing, JoinRequest { secret: String::new(), address, peer_port, echo, listening, busy }))
 }
 
-/// Sends the text `echo` to everyone who connects to the listener.
+/// Sends the text `echo` to everyone who connects to the listener. Ends silently when accepting a
+/// connection fails.
 async fn serve_echo(listener: TcpListener, echo: String) {
     while let Ok((mut caller, _)) = listener.accept().await {
         drop(caller.write_all(echo.as_bytes()).await);

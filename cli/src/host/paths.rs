@@ -214,7 +214,8 @@ impl InstallPaths {
     /// Installs a host: its key, directories and settings, and on a system-wide installation the
     /// user, program and unit. `permit` is the marker file to create, which lets the node form or
     /// join a cluster; a restored node needs none. A removed node's data directory is moved aside.
-    /// So is a different master key. The node is not started.
+    /// So is a different master key. Tries to delete the package's permit for a new shop, and the
+    /// record that `uninstall` has left. The node is not started.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),

@@ -24,7 +24,8 @@ pub(crate) fn is_packaged(path: &str) -> bool {
 }
 
 /// Returns the program path for a new systemd unit: this program's own path if a package owns it,
-/// and otherwise the standard install path.
+/// and otherwise the standard install path. In both cases, fails if this program's own path cannot
+/// be used in a unit.
 pub(crate) fn service_path() -> anyhow::Result<String> {
     let own = template::program()?;
     Ok(if is_packaged(&own) { own } else { PATH.to_owned() })

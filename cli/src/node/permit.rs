@@ -44,7 +44,7 @@ pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
 }
 
 /// Waits until the node is a voter, then deletes the file that permits it to join, so that a
-/// restart cannot undo a later demotion.
+/// restart cannot undo a later demotion. A failure to delete it is silently ignored.
 pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
     let is_own_vote = |it: &Member| it.id == node.id() && it.role == MemberRole::Voter;
     while !node.cluster(true).await.is_ok_and(|all| all.members.iter().any(is_own_vote)) {

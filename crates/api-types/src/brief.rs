@@ -80,7 +80,8 @@ impl SaleBrief {
 
 /// Hashes a sale's terms, without its state and stock, so that pages can detect changes. `product`
 /// is the product's version. `shop` is the profile's version and the default seconds to pay.
-/// Whether a variant is discontinued counts as a term.
+/// Whether a variant is discontinued counts as a term, but `limit_by`, `follows_product` and the
+/// reminders do not.
 pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String {
     let SaleBody {
         title,

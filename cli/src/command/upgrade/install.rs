@@ -203,7 +203,7 @@ impl<'a> Host<'a> {
 
     /// Saves `old_program` and the installed systemd unit for a rollback. Saves nothing if
     /// `old_program` is missing, and keeps an earlier run's copies if it is already identical to
-    /// this program.
+    /// this program. Without such copies, an identical program is saved too.
     fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
         let [saved_program, saved_unit] = previous_files();
         if !old_program.exists()
@@ -217,7 +217,7 @@ impl<'a> Host<'a> {
 
     /// Waits until the node has been ready for `STEADY_TIME`, and fails if it runs but is not ready
     /// after `READY_TIME`. If the node exits, the inner error holds the end of its log. `level` is
-    /// updated with the cluster's feature level during the wait.
+    /// raised to the cluster's feature level, which is read only while the node is ready.
     async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
         let (since, mut ready_since) = (Instant::now(), None);
         loop {

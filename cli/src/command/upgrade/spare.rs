@@ -31,7 +31,9 @@ pub(super) enum Effect {
 
 /// Determines whether restarting this node interrupts the shop, which it does if the node is one of
 /// fewer than three voters. Fails if it is one of three or more, but too few of the others are
-/// ready to keep a quorum.
+/// ready to keep a quorum. A voter that this node can reach counts as ready unless its HTTPS port
+/// refuses the connection or answers with a failure. That port is tested only if the shop has an
+/// ACME certificate.
 pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::Result<Effect> {
     let voters: Vec<&MemberBody> =
         shop.members.iter().filter(|it| it.role == MemberRole::Voter).collect();

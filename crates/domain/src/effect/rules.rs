@@ -58,7 +58,8 @@ pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: No
     mail(draft, id, Mail::Notice { user, notice });
 }
 
-/// Queues a mail to every active admin who is not in `told`.
+/// Queues the notice `what` for the admins who were active before this decision, except those in
+/// `told`. Considers at most 100 admins.
 pub(crate) fn notify_admins<V: View>(draft: &mut Draft<'_, V>, what: AdminNotice, told: &[UserId]) {
     for admin in active_admins(draft.base()).into_iter().filter(|id| !told.contains(id)) {
         notify(draft, admin, Notice::Admin(what));

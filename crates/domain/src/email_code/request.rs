@@ -129,7 +129,8 @@ impl Request<'_> {
         }
     }
 
-    /// Builds the mail that carries the sealed code.
+    /// Builds the mail that carries the sealed code. `expires_at` is the deadline for sending the
+    /// mail, which may be earlier than the code's own expiry.
     fn letter(&self, expires_at: Millis) -> Mail {
         Mail::Letter { sealed: self.command.letter.clone(), expires_at }
     }
@@ -150,10 +151,10 @@ impl Request<'_> {
     }
 
     /// Stores the new code and queues its mail, unless an earlier code is still unsent or the
-    /// address has reached its rate limit. Earlier codes stay valid. If the address must not get a
-    /// code, no usable code is stored, and its owner may get a notice instead. `is_counted` says
-    /// whether the request counted towards the mailbox's limit, in which case its time is recorded
-    /// even if an earlier code is unsent.
+    /// address has reached its rate limit. The code expires after `CODE_LIFE_MAX_MS` at the latest.
+    /// Earlier codes stay valid. If the address must not get a code, no usable code is stored, and
+    /// its owner may get a notice instead. `is_counted` says whether the request counted towards
+    /// the mailbox's limit, in which case its time is recorded even if an earlier code is unsent.
     fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
         let (command, now, before) = (self.command, draft.now(), self.issued(draft));
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {

@@ -84,7 +84,8 @@ impl DrawActs {
         Self { sale, acts: Vec::new(), was_public: false }
     }
 
-    /// Returns the total number of staff interventions, summed over all acts.
+    /// Returns the sum of `count` over all staff interventions. Depending on its kind, an
+    /// intervention counts units or commands.
     pub fn total(&self) -> u64 {
         self.acts.iter().map(|it| it.count).fold(0, u64::saturating_add)
     }

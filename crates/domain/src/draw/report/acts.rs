@@ -129,7 +129,8 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
 /// product, the shipping rules or the settings. Only changes that may disadvantage entrants count,
 /// and a kind may be repeated. Changed terms, a pause or a closing count only if entrants are still
 /// waiting (`is_waited_for`). A pause of the sale counts only once `draw` is frozen. Closing it now
-/// counts only if units are still held and it is not called off.
+/// counts only if units are still held and it is not called off. A decision that closes the sale is
+/// not also counted for a worse price, limit or time to pay.
 fn offer_acts<V: View>(
     draft: &Draft<'_, V>,
     old: &Sale,

@@ -142,7 +142,8 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Place
 
 /// Updates the status of the draw place behind an order line that released its units: `Left` if the
 /// customer cancelled, `Unpaid` if the order ended unpaid without an act of staff, and otherwise
-/// `RemovedByShop`. If the units had already left the shop, the place keeps its status.
+/// `RemovedByShop`. If the units had already left the shop, the place keeps its status, unless
+/// `reason` is `Reason::Cancel` and the cluster has `Feature::Acts`.
 pub(crate) fn release<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
@@ -165,8 +166,8 @@ pub(crate) fn release<V: View>(
 
 /// Records in the draw's report that staff entered a winner's withdrawal from the purchase, which
 /// nobody else can verify. If it `removes` the units at once, the place counts as removed by the
-/// shop. Otherwise it is listed as a staff intervention. Does nothing for a line that was not won
-/// in a draw.
+/// shop. Otherwise it is listed as a staff intervention, but only with `Feature::Acts`. Does
+/// nothing for a line that was not won in a draw.
 pub(crate) fn note_withdrawal_by_staff<V: View>(
     draft: &mut Draft<'_, V>,
     line: &Line,
