@@ -41,8 +41,8 @@ pub(super) fn help_link(v: &Visit) -> Markup {
     html! { a.help href=(page) hreflang="en" target="_blank" { (text!(v, "console-help")) } }
 }
 
-/// Renders the remedy of an alarm. Text of the form `advice: /manual/page` becomes a link to that
-/// page, labeled with the advice. Any other text is shown as it is.
+/// Renders the remedy of an alarm. Advice that ends with a colon and the path of a manual page
+/// becomes a link to that page. Any other text is shown as it is.
 pub(super) fn remedy(text: &str) -> Markup {
     let linked = text.rsplit_once(": ").filter(|(_, page)| page.starts_with("/manual/"));
     html! { @if let Some((advice, page)) = linked { a href=(page) { (advice) } } @else { (text) } }
