@@ -47,8 +47,9 @@ pub(crate) fn call_off<V: View>(
     true
 }
 
-/// Retries the failed refunds of an order. Returns whether it requested any new refund. Does
-/// nothing if that would exceed `REFUNDS_MAX`.
+/// Requests an order's failed refunds again, publishes the events, and closes its `RefundFailed`
+/// review if nothing is left to retry. Returns whether it requested any refund. Does nothing if the
+/// order would then have more than `REFUNDS_MAX` refunds.
 pub(crate) fn retry_refunds<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }

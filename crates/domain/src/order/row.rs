@@ -479,7 +479,9 @@ impl Order {
         self.lines.iter().any(|line| line.extra.withdrawn_quantity > 0)
     }
 
-    /// Returns the reasons why the order needs the attention of staff.
+    /// Returns the order's concerns for staff: an open withdrawal, an outdated label, units left
+    /// from a called-off sale, or a held refund. A payment flagged for review is not among them, so
+    /// check `payment.extra.review` too.
     pub fn concerns(&self) -> impl Iterator<Item = Concern> {
         let stays = |line: &Line| line.extra.outlasts_call_off && line.units_left() > 0;
         Concern::ALL.into_iter().filter(move |concern| match concern {

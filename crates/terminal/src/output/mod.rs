@@ -136,8 +136,8 @@ pub fn note_unless_failing(text: String) {
     }
 }
 
-/// Prints on stderr the note that `note_unless_failing` held back, if any. Call it once the command
-/// has succeeded.
+/// Prints on stderr the note that `note_unless_failing` held back, if any. The note is not cleared,
+/// so call this only once, after the command has succeeded.
 pub fn flush_deferred() {
     if let Some(text) = DEFERRED.get() {
         note(text);
