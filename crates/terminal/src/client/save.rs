@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use firstcome_api_types::operation::{Document, Request};
 use firstcome_input::secret;
-use firstcome_secrets::keys::Keys;
+use firstcome_secrets::keys::MasterKey;
 use tempfile::NamedTempFile;
 
 use super::http::Client;
@@ -38,5 +38,5 @@ pub async fn save(
 /// Checks whether `file` is a readable, regular file with a master key. Other kinds of file are not
 /// opened, because opening a pipe would block.
 fn holds_master_key(file: &Path) -> bool {
-    file.is_file() && secret::read_file(file).is_ok_and(|text| Keys::parse(&text).is_ok())
+    file.is_file() && secret::read_file(file).is_ok_and(|text| MasterKey::parse(&text).is_ok())
 }
