@@ -103,7 +103,7 @@ pub(crate) fn document(specs: &[&'static Spec]) -> Value {
             "description":
                 "Every node serves the same API, and any of them takes any request. Errors are problem \
                  documents; [each code](/docs/errors) says whether the request ran and what to do.",
-            "contact": { "name": "firstcome", "url": env!("CARGO_PKG_REPOSITORY") },
+            "contact": { "name": "firstcome" },
             "license": { "name": "MIT or Apache-2.0", "identifier": env!("CARGO_PKG_LICENSE") },
         },
         "servers": [{ "url": "/", "description": "The node that serves this document." }],
