@@ -1,6 +1,8 @@
 //! `verify draw`: on the example of docs/sell/fairness.md, on forgeries of it, and on a real node.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
 use std::path::Path;
 
 use serde_json::{Value, json};
@@ -101,6 +103,40 @@ fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
         example.write(name, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
     }
     example.exits(0, "draw.json leaves.txt --receipt receipt.json");
+}
+
+/// Serves the example of the docs, but refuses every other request with this `Retry-After`, starting
+/// with the first. Returns the sale's URL.
+fn busy_shop(retry_after: u32) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address");
+    std::thread::spawn(move || {
+        for (number, mut stream) in listener.incoming().flatten().enumerate() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: String = lines.take_while(|line| !line.is_empty()).collect();
+            let path = head.split([' ', '?']).nth(1).unwrap_or_default();
+            let (status, body) = match path.rsplit('/').next() {
+                _ if number % 2 == 0 => ("503 Service Unavailable", ""),
+                Some("draw") => ("200 OK", example_file("draw.json")),
+                Some("leaves.txt") => ("200 OK", example_file("leaves.txt")),
+                _ => ("404 Not Found", ""),
+            };
+            let headers = format!("Retry-After: {retry_after}\r\nConnection: close");
+            drop(write!(stream, "HTTP/1.1 {status}\r\n{headers}\r\n\r\n{body}"));
+        }
+    });
+    format!("http://{address}/sales/sal_01H8HGG000E008000000000001")
+}
+
+#[test]
+fn the_verifier_waits_for_a_busy_shop_but_not_beyond_its_timeout() {
+    let example = Example::new();
+    let printed = example.exits(0, &format!("{} --receipt receipt.json", busy_shop(1)));
+    assert!(printed.contains("came number 1 of 5"), "{printed}");
+
+    let refused = verify(example.0.path(), &busy_shop(3600));
+    assert_ne!(code(&refused), 0);
+    assert!(stderr(&refused).contains("Retry-After: 3600 s"), "{}", stderr(&refused));
 }
 
 #[test]

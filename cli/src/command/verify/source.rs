@@ -44,7 +44,9 @@ impl Source {
             return usage("a file of leaves goes only with the file of a draw document");
         }
         if let Some((shop, sale)) = address {
-            return Ok(Self::Shop(Box::new(remote.anonymous_client(shop)?), sale));
+            // Buyers verify a draw right after the opening, when the shop is busiest.
+            let client = remote.anonymous_client(shop)?.with_busy_retries();
+            return Ok(Self::Shop(Box::new(client), sale));
         }
         if text.contains("://") {
             return usage("this is not the address of a sale: use https://SHOP/sales/sal_...");

@@ -1,5 +1,6 @@
 //! JSON over HTTP/1.1 to one node.
 
+mod busy;
 mod failure;
 mod follow;
 mod outage;
@@ -62,6 +63,7 @@ pub struct Client {
     session: Option<Mutex<StoredSession>>,
     limit: Duration,
     interventions: Interventions,
+    retries_when_busy: bool,
 }
 
 /// A response.
@@ -164,6 +166,7 @@ impl Client {
             session: None,
             limit,
             interventions: Interventions::Allow,
+            retries_when_busy: false,
         })
     }
 
@@ -305,7 +308,7 @@ impl Client {
     ) -> anyhow::Result<Response> {
         let is_write = request.is_write();
         let work = async {
-            let (head, body) = self.send_with_failover(request, token, of).await?.into_parts();
+            let (head, body) = self.send_with_busy_retries(request, token, of).await?.into_parts();
             let bytes = collect(body, is_write).await?;
             let text = |_| Value::String(String::from_utf8_lossy(&bytes).into_owned());
             let body = firstcome_client::decode(&bytes).unwrap_or_else(text);
@@ -424,7 +427,7 @@ impl Client {
         };
         let late = |_| self.late(false);
         let response =
-            tokio::time::timeout(self.limit, self.send_with_failover(&request, token, of));
+            tokio::time::timeout(self.limit, self.send_with_busy_retries(&request, token, of));
         let response = response.await.map_err(late)??;
         let status = response.status();
         let revision =
