@@ -4,7 +4,7 @@
     bench/pictures.py target/release/firstcome [--count 1000] [--kib 500]
 
 Needs Linux, and about 15 times the size of the pictures on disk. It fails if a node's memory has
-grown by more than 160 MiB at any moment, if the term has changed, or if a picture differs anywhere.
+grown by more than 64 MiB at any moment, if the term has changed, or if a picture differs anywhere.
 """
 import argparse
 import contextlib
@@ -26,8 +26,7 @@ from pathlib import Path
 from typing import Any
 
 CLIENTS = 6
-# Leaves room for the picture cache and the leader's resizing, but not for holding all pictures in memory.
-GROWTH_MIB_MAX = 160
+GROWTH_MIB_MAX = 64
 NAMES = ["n1", "n2", "n3"]
 
 
