@@ -166,28 +166,3 @@ fn followers_make_backups_by_themselves_and_keep_the_newest() {
         (backup(&dir, &["verify", &newest]).0 == 0).then_some(())
     });
 }
-
-#[test]
-fn a_download_replaces_an_older_file_but_never_a_master_key() {
-    let cluster = Cluster::start(&[]);
-    let directory = cluster.directory();
-    let read = |name: &str| std::fs::read(directory.join(name)).expect("a file");
-    let key = read("master.key");
-    std::fs::write(directory.join("copy.txt"), &key).expect("a copy");
-    let url = format!("http://{}", cluster.api(0));
-
-    for verb in [&["backup", "save"][..], &["export", "products", "--output"]] {
-        let save = |file: &str| {
-            run(directory, &[verb, &[file, "--url", &url, "--key-file", "master.key"]].concat())
-        };
-        for file in ["master.key", "copy.txt"] {
-            let refused = save(file);
-            assert_eq!(code(&refused), 64, "{verb:?} {file}");
-            assert!(stderr(&refused).contains("holds a master key"));
-            assert_eq!(read(file), key);
-        }
-        std::fs::write(directory.join(FILE), "older").expect("a file");
-        until("the download succeeds", || (code(&save(FILE)) == 0).then_some(()));
-        assert_ne!(read(FILE), b"older");
-    }
-}

@@ -105,6 +105,17 @@ fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
     example.exits(0, "draw.json leaves.txt --receipt receipt.json");
 }
 
+#[test]
+fn the_order_replaces_an_older_order_but_no_evidence() {
+    let example = Example::new();
+    for file in ["receipt.json", "frozen.json", "draw.json", "leaves.txt"] {
+        assert!(example.exits(64, &format!(". --order {file}")).contains("evidence"));
+    }
+    for _ in 0..2 {
+        example.exits(0, ". --receipt receipt.json --earlier frozen.json --order places.csv");
+    }
+}
+
 /// Serves the example of the docs, but refuses every other request with this `Retry-After`, starting
 /// with the first. Returns the sale's URL.
 fn busy_shop(retry_after: u32) -> String {

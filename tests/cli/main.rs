@@ -40,6 +40,7 @@ mod order_archive;
 mod orders;
 mod other_shop;
 mod oversized_files;
+mod overwrite;
 mod page_reads;
 mod payment_keys;
 mod plans;

@@ -13,7 +13,7 @@ use firstcome_storage::dir::IdentityState;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::{DataDir, Error};
 use firstcome_terminal::exit::{Exit, ExitError};
-use firstcome_terminal::{output, rfc3339};
+use firstcome_terminal::{output, overwrite, rfc3339};
 use serde_json::json;
 
 use super::backup::restore::{NEXT_STEPS, REPEAT_BY_HAND};
@@ -74,6 +74,7 @@ pub(crate) fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
             if files.is_empty() {
                 let own = examine(&node.locate()?.0)?;
                 if let Some(file) = save {
+                    overwrite::check(&file)?;
                     std::fs::write(&file, serde_json::to_vec_pretty(&own)?)
                         .with_context(|| format!("cannot write {}", file.display()))?;
                 }

@@ -2,6 +2,7 @@
 //!
 //! - [`parse`], [`duration`], [`rfc3339`]: values as people type them
 //! - [`output`]: tables, JSON and errors; [`exit`]: exit codes
+//! - [`overwrite`]: files that output must not replace
 //! - [`client`]: JSON over HTTP to a node; [`session`]: the logins that it remembers
 //! - [`credentials`]: master key files; [`authority`]: issues certificates
 
@@ -21,6 +22,7 @@ pub mod credentials;
 pub mod duration;
 pub mod exit;
 pub mod output;
+pub mod overwrite;
 pub mod parse;
 pub mod rfc3339;
 pub mod session;

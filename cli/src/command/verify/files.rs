@@ -134,6 +134,20 @@ pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>
     read().with_context(|| cannot_read(file))
 }
 
+/// Checks whether `file` holds a receipt or a draw document, or is the list, the outcome or the
+/// outcome's places beside a saved draw. Follows symbolic links.
+pub(super) fn is_evidence(file: &Path) -> bool {
+    let Ok(file) = file.canonicalize() else { return false };
+    let is_beside =
+        |name: &str, other: &str| file.ends_with(name) && file.with_file_name(other).exists();
+    file.is_file()
+        && (is_beside(LEAVES, DOCUMENT)
+            || is_beside(OUTCOME, DOCUMENT)
+            || is_beside(PLACES, OUTCOME)
+            || receipt(&file).is_ok()
+            || document(&file).is_ok())
+}
+
 /// Saves the draw documents under `directory`. Fails if a different document is already saved
 /// there, because that may be the only proof of a change.
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {

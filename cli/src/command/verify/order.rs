@@ -6,16 +6,25 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use firstcome_domain::draw::tree::Hash;
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::overwrite;
 
 use super::document::Document;
+use super::files;
 
 /// Writes the drawn order as CSV: one row per entry, grouped by sale and sorted by place.
-/// `lists[i]` must hold the leaves of `documents[i]`.
+/// `lists[i]` must hold the leaves of `documents[i]`. Refuses to replace a key, a node's data, or
+/// evidence of a draw.
 pub(super) fn write(
     file: &Path,
     documents: &[Document],
     lists: &[Vec<Hash>],
 ) -> anyhow::Result<()> {
+    overwrite::check(file)?;
+    if files::is_evidence(file) {
+        let message = format!("{} holds evidence of a draw: save to another file", file.display());
+        return Err(ExitError::new(Exit::Usage, message).into());
+    }
     let rows = || -> io::Result<()> {
         let mut out = BufWriter::new(File::create(file)?);
         writeln!(out, "sale_id,place,index,leaf")?;
