@@ -116,9 +116,12 @@ fn the_order_replaces_an_older_order_but_no_evidence() {
     }
 }
 
-/// Serves the example of the docs, but refuses every other request with this `Retry-After`, starting
-/// with the first. Returns the sale's URL.
-fn busy_shop(retry_after: u32) -> String {
+/// Starts a server, and returns its URL. `respond` gets each request's number and the last part of
+/// its path, and returns the status and the body. Every response has this `Retry-After`.
+pub(crate) fn scripted_shop(
+    retry_after: u32,
+    respond: impl Fn(usize, &str) -> (u16, String) + Send + 'static,
+) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address");
     std::thread::spawn(move || {
@@ -126,17 +129,24 @@ fn busy_shop(retry_after: u32) -> String {
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let head: String = lines.take_while(|line| !line.is_empty()).collect();
             let path = head.split([' ', '?']).nth(1).unwrap_or_default();
-            let (status, body) = match path.rsplit('/').next() {
-                _ if number % 2 == 0 => ("503 Service Unavailable", ""),
-                Some("draw") => ("200 OK", example_file("draw.json")),
-                Some("leaves.txt") => ("200 OK", example_file("leaves.txt")),
-                _ => ("404 Not Found", ""),
-            };
+            let (status, body) = respond(number, path.rsplit('/').next().unwrap_or_default());
             let headers = format!("Retry-After: {retry_after}\r\nConnection: close");
-            drop(write!(stream, "HTTP/1.1 {status}\r\n{headers}\r\n\r\n{body}"));
+            drop(write!(stream, "HTTP/1.1 {status} \r\n{headers}\r\n\r\n{body}"));
         }
     });
-    format!("http://{address}/sales/sal_01H8HGG000E008000000000001")
+    format!("http://{address}")
+}
+
+/// Serves the example of the docs, but refuses every other request with this `Retry-After`, starting
+/// with the first. Returns the sale's URL.
+fn busy_shop(retry_after: u32) -> String {
+    let url = scripted_shop(retry_after, |number, name| match name {
+        _ if number % 2 == 0 => (503, String::new()),
+        "draw" => (200, example_file("draw.json").to_owned()),
+        "leaves.txt" => (200, example_file(name).to_owned()),
+        _ => (404, String::new()),
+    });
+    format!("{url}/sales/sal_01H8HGG000E008000000000001")
 }
 
 #[test]

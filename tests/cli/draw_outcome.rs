@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::draw::{exits, report};
+use crate::draw::{exits, report, scripted_shop};
 use crate::support::draw::DrawShop;
 use crate::support::process::{code, program, stderr, stdout};
 
@@ -218,4 +218,26 @@ fn the_previous_release_verifies_an_outcome_with_acts() {
     let output = program(&previous, shop.home(), &arguments).output().expect("it runs");
     let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert!(report["result"] == "verified" && report["interventions"].is_u64(), "{report}");
+}
+
+#[test]
+fn a_busy_shop_is_not_accused_of_removing_its_outcome() {
+    let shop = DrawShop::start();
+    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    exits(home, 0, &format!("{} --save first", shop.page(&drop.sale)));
+
+    for (status, exit, said) in
+        [(503, 69, "cannot compare"), (429, 69, "cannot compare"), (404, 65, "is gone")]
+    {
+        let saved = home.join("first");
+        let url = scripted_shop(3600, move |_, name| match name {
+            "draw" => (200, fs::read_to_string(saved.join("draw.json")).unwrap()),
+            "leaves.txt" => (200, fs::read_to_string(saved.join(name)).unwrap()),
+            _ => (status, String::new()),
+        });
+        let page = format!("{url}/sales/{}", drop.sale);
+        let printed = exits(home, exit, &format!("{page} --earlier first"));
+        assert!(printed.contains(said), "{printed}");
+        exits(home, 0, &page);
+    }
 }

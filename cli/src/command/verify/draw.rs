@@ -28,7 +28,8 @@ Examples:
   firstcome verify draw after --order order.csv
 
 Exit codes: 0 verified, 65 does not verify, 75 not drawn, 74 a file cannot be read or written,
-69 the shop cannot be reached, 1 the shop shows no such draw.
+69 the shop cannot be reached or does not deliver the outcome for --earlier, 1 the shop shows no
+such draw or refuses the request.
 With --strict, an intervention is 65, and no outcome is 75.")]
 pub(super) struct Args {
     /// The address of the sale's page or of its API, its id (with --url), a directory that --save
@@ -70,6 +71,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
         .iter()
         .map(|path| files::outcomes(path))
         .collect::<anyhow::Result<Vec<_>>>()?;
+    let earlier_outcomes: Vec<_> = earlier_outcomes.into_iter().flatten().collect();
     let documents = source.documents().await?;
     for (file, receipt) in args.receipt.iter().zip(&receipts) {
         require_among(&documents, &[receipt.sale], &format!("--receipt {}", file.display()))?;
@@ -86,7 +88,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     if let Some(directory) = &args.save {
         files::save_lists(directory, &documents, &lists)?;
     }
-    let outcomes = source.outcomes(&documents).await?;
+    let outcomes = source.outcomes(&documents, &earlier_outcomes).await?;
     if let Some(directory) = &args.save {
         files::save_outcomes(directory, &documents, &outcomes)?;
     }
@@ -94,7 +96,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     let evidence = Evidence {
         receipts,
         earlier: earlier.into_iter().flatten().collect(),
-        earlier_outcomes: earlier_outcomes.into_iter().flatten().collect(),
+        earlier_outcomes,
         beacon_key: args.beacon_key.map(Vec::from),
     };
     let draws = documents.iter().zip(&lists).zip(&outcomes);

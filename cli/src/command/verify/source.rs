@@ -84,15 +84,27 @@ impl Source {
         Ok(lists)
     }
 
-    /// Loads the published outcome of each draw, or the reason why it is unavailable.
-    pub(super) async fn outcomes(&self, documents: &[Document]) -> anyhow::Result<Vec<Reported>> {
+    /// Loads the published outcome of each draw, or the reason why it is unavailable. Fails if the
+    /// shop does not deliver an outcome that is to be compared with one in `earlier`: reporting it
+    /// as gone would accuse a shop that is only busy.
+    pub(super) async fn outcomes(
+        &self,
+        documents: &[Document],
+        earlier: &[Outcome],
+    ) -> anyhow::Result<Vec<Reported>> {
         let mut outcomes = Vec::new();
         for (at, document) in documents.iter().enumerate() {
+            let is_compared = earlier.iter().any(|it| it.body.sale_id == document.sale.to_string());
             outcomes.push(match self {
                 _ if document.randomness.is_none() => Err("It is not drawn.".into()),
-                Self::Shop(client, _) => fetch_outcome(client, document)
-                    .await
-                    .unwrap_or_else(|why| Err(format!("The outcome cannot be read: {why:.300}"))),
+                Self::Shop(client, _) => match fetch_outcome(client, document).await {
+                    Ok(reported) => reported,
+                    Err(why) if is_compared => {
+                        let message = format!("cannot compare the outcome now: {why:.300}");
+                        return Err(ExitError::new(Exit::Unavailable, message).into());
+                    }
+                    Err(why) => Err(format!("The outcome cannot be read: {why:.300}")),
+                },
                 Self::Files(pairs) => files::outcome(&pairs[at].0, document.entries)?,
             });
         }
@@ -207,10 +219,7 @@ async fn fetch_outcome(client: &Client, draw: &Document) -> anyhow::Result<Repor
             }
         }
     }
-    Ok(
-        Err("The outcome kept changing while it was read. Check again when the rush is over."
-            .into()),
-    )
+    anyhow::bail!("it kept changing while it was read. Check again when the rush is over.")
 }
 
 fn unreadable(sale: SaleId, why: &str) -> ExitError {
