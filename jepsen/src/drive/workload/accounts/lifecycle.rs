@@ -183,8 +183,12 @@ impl Lifecycle {
         action: AdminAction,
         reply: Option<&Reply>,
     ) -> Next {
+        // A role change is repeated until it is confirmed. Otherwise the user might still be staff
+        // when a later action asks for a customer's token, which the node rightly refuses.
+        let changes_role = matches!(action, AdminAction::Promote | AdminAction::Demote);
         match reply {
-            Some(Reply::Done { .. } | Reply::Unknown) => {}
+            Some(Reply::Done { .. }) => {}
+            Some(Reply::Unknown) if !changes_role => {}
             _ => return self.look(context, action),
         }
         match action {
@@ -319,6 +323,33 @@ impl Scenario for Lifecycle {
                 self.tries = 0;
                 self.log_in(context)
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::mailbox::Mailbox;
+    use super::*;
+    use crate::drive::workload::{Provider, WorkloadConfig};
+
+    #[test]
+    fn a_role_change_with_an_unknown_outcome_is_repeated() {
+        let mut context = ScenarioContext::new(WorkloadConfig {
+            seed: 1,
+            nodes: 3,
+            customers: Vec::new(),
+            staff: "staff".into(),
+            product: "prd_0".into(),
+            opens_at: String::new(),
+            mail: Mailbox::default(),
+            provider: Provider::Toss,
+        });
+        for action in [AdminAction::Promote, AdminAction::Demote] {
+            let mut lifecycle = Lifecycle::new(&mut context);
+            lifecycle.change(&mut context, action, 1);
+            lifecycle.next(&mut context, &[Reply::Unknown]);
+            assert_eq!(lifecycle.step, Step::Look(action));
         }
     }
 }
