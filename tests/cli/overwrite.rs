@@ -48,6 +48,10 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
             assert!(stderr(&refused).contains(content), "{}", stderr(&refused));
             assert!(read(file) == before, "{command} has changed {file}");
         }
+        // The node would take a new file of this name for the end of its log, and refuse to start.
+        let next_log = "data/n3/log.00000002";
+        assert_eq!(code(&save(next_log)), 64, "{command}");
+        assert!(!directory.join(next_log).exists());
         for file in ["log.1", "data/n3/nightly"] {
             write(file, "older");
             until("the file is saved", || (code(&save(file)) == 0).then_some(()));

@@ -8,28 +8,28 @@ use firstcome_secrets::keys::MasterKey;
 
 use crate::exit::{Exit, ExitError};
 
-/// Fails with a usage error if `file` is a readable master key or PEM private key, or holds a node's
-/// data. Follows symbolic links. Call this before writing to a path that the user chose.
+/// Fails with a usage error if `file` is a readable master key or PEM private key, or has a name that
+/// a node uses in its data directory, even if it does not exist yet. Follows symbolic links. Call
+/// this before writing to a path that the user chose.
 pub fn check(file: &Path) -> Result<(), ExitError> {
     // Only regular files are opened, because opening a pipe would block.
-    if !file.is_file() {
-        return Ok(());
-    }
-    let content = match secret::read_file(file) {
-        Ok(text) if MasterKey::parse(&text).is_ok() => "a master key",
-        Ok(text)
+    let text = if file.is_file() { secret::read_file(file).ok() } else { None };
+    let resolved = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+    let reason = match text {
+        Some(text) if MasterKey::parse(&text).is_ok() => "holds a master key",
+        Some(text)
             if text.trim_start().starts_with("-----BEGIN") && text.contains("PRIVATE KEY-") =>
         {
-            "a private key"
+            "holds a private key"
         }
-        _ if file.canonicalize().is_ok_and(|file| is_node_data(&file)) => "a node's data",
+        _ if is_node_data(&resolved) => "is reserved for a node's data",
         _ => return Ok(()),
     };
-    let message = format!("{} holds {content}: save to another file", file.display());
+    let message = format!("{} {reason}: save to another file", file.display());
     Err(ExitError::new(Exit::Usage, message))
 }
 
-/// Checks whether a canonical path names the identity, lock, log, databases or order archive in a
+/// Checks whether a path names the identity, lock, log, databases or order archive in a
 /// data directory (see docs/internals/disk-format.md). Other files there do not count, because users
 /// may keep their own backups and exports in that directory.
 fn is_node_data(file: &Path) -> bool {
