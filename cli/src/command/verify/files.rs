@@ -134,8 +134,8 @@ pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>
     read().with_context(|| cannot_read(file))
 }
 
-/// Checks whether `file` holds a receipt or a draw document, or is the list, the outcome or the
-/// outcome's places beside a saved draw. Follows symbolic links.
+/// Checks whether `file` is needed to verify a draw again: a buyer's receipt, a draw document, or
+/// the `leaves.txt`, `outcome.json` or `places.csv` of a saved draw. Follows symbolic links.
 pub(super) fn is_evidence(file: &Path) -> bool {
     let Ok(file) = file.canonicalize() else { return false };
     let is_beside =

@@ -100,7 +100,9 @@ impl Source {
                 Self::Shop(client, _) => match fetch_outcome(client, document).await {
                     Ok(reported) => reported,
                     Err(why) if is_compared => {
-                        let message = format!("cannot compare the outcome now: {why:.300}");
+                        let message = format!(
+                            "cannot compare the outcome now, so try again later: {why:.300}"
+                        );
                         return Err(ExitError::new(Exit::Unavailable, message).into());
                     }
                     Err(why) => Err(format!("The outcome cannot be read: {why:.300}")),

@@ -12,7 +12,7 @@ use super::Client;
 use crate::session::StoredSession;
 
 impl Client {
-    /// Returns the same client, which repeats a read that a busy node has refused.
+    /// Makes the client wait and repeat a read that is answered with 429 or 503 and `Retry-After`.
     #[must_use]
     pub fn with_busy_retries(self) -> Self {
         Self { retries_when_busy: true, ..self }
