@@ -17,6 +17,8 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
     let write = |name: &str, text: &str| fs::write(directory.join(name), text).unwrap();
     fs::copy(directory.join("master.key"), directory.join("copy.txt")).unwrap();
     symlink("data/n3/state.redb", directory.join("link")).unwrap();
+    let next_log = "data/n3/log.00000002";
+    symlink(next_log, directory.join("link-to-next-log")).unwrap();
     assert_eq!(code(&run(directory, &["certs", "init", "--dir", "authority"])), 0);
     fs::create_dir_all(directory.join("data/n3/order-archive")).unwrap();
     write("data/n3/order-archive/part", "orders");
@@ -49,9 +51,10 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
             assert!(read(file) == before, "{command} has changed {file}");
         }
         // The node would take a new file of this name for the end of its log, and refuse to start.
-        let next_log = "data/n3/log.00000002";
-        assert_eq!(code(&save(next_log)), 64, "{command}");
-        assert!(!directory.join(next_log).exists());
+        for file in [next_log, "link-to-next-log"] {
+            assert_eq!(code(&save(file)), 64, "{command}: {file}");
+            assert!(!directory.join(next_log).exists());
+        }
         for file in ["log.1", "data/n3/nightly"] {
             write(file, "older");
             until("the file is saved", || (code(&save(file)) == 0).then_some(()));

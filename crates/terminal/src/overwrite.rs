@@ -1,7 +1,7 @@
 //! Keeps a mistyped output path from destroying a key or a node's data.
 
 use std::ffi::OsStr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use firstcome_input::secret;
 use firstcome_secrets::keys::MasterKey;
@@ -14,7 +14,6 @@ use crate::exit::{Exit, ExitError};
 pub fn check(file: &Path) -> Result<(), ExitError> {
     // Only regular files are opened, because opening a pipe would block.
     let text = if file.is_file() { secret::read_file(file).ok() } else { None };
-    let resolved = file.canonicalize().unwrap_or_else(|_| file.to_owned());
     let reason = match text {
         Some(text) if MasterKey::parse(&text).is_ok() => "holds a master key",
         Some(text)
@@ -22,11 +21,24 @@ pub fn check(file: &Path) -> Result<(), ExitError> {
         {
             "holds a private key"
         }
-        _ if is_node_data(&resolved) => "is reserved for a node's data",
+        _ if is_node_data(&follow_links(file)) => "is reserved for a node's data",
         _ => return Ok(()),
     };
     let message = format!("{} {reason}: save to another file", file.display());
     Err(ExitError::new(Exit::Usage, message))
+}
+
+/// Follows symbolic links to the file that a write would reach, even if it does not exist yet.
+fn follow_links(file: &Path) -> PathBuf {
+    // Linux gives up after this many links, which also ends a cycle.
+    const LINKS_MAX: usize = 40;
+    let mut file = file.to_owned();
+    for _ in 0..LINKS_MAX {
+        let Ok(target) = file.read_link() else { break };
+        file.pop();
+        file.push(target);
+    }
+    file.canonicalize().unwrap_or(file)
 }
 
 /// Checks whether a path names the identity, lock, log, databases or order archive in a
