@@ -24,6 +24,9 @@ const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 
 const AT_ONCE: Duration = Duration::ZERO;
+/// Longer than a leader takes to do work that is already overdue when it first sees it, as after a
+/// restart of the whole shop or an advance of the test clock. The mail still leaves within 10 s.
+const CATCH_UP_TIME: Duration = Duration::from_secs(4);
 /// Longer than a node takes to restart, or a usual host to reboot.
 pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
 /// Longer than a node stays drained for ordinary maintenance.
@@ -170,7 +173,7 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(draws::late),
         remedy: "Let the leader reach one of beacon.relays; its log says what fails",
         page: "/manual/runbook/draw-late",
-        mail_after: AT_ONCE,
+        mail_after: CATCH_UP_TIME,
     },
     Check {
         name: "payment_provider",
@@ -191,7 +194,7 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(mail::alarms::delayed),
         remedy: "Raise mail.connections, or the limits of the account",
         page: "/manual/runbook/mail-held",
-        mail_after: AT_ONCE,
+        mail_after: CATCH_UP_TIME,
     },
     Check {
         name: "payment_review",

@@ -113,7 +113,7 @@ mod tests {
     use firstcome_raft::{Member, NodeReport};
 
     use super::*;
-    use crate::alarm::run_checks;
+    use crate::alarm::{CHECKS, run_checks};
 
     /// A leader with one other member, n2, and the row that its reports lead to.
     #[derive(Default)]
@@ -167,6 +167,26 @@ mod tests {
         }
         assert_eq!(leader.at(5, None), ["member_down"]);
         assert!(leader.at(600, None).is_empty());
+    }
+
+    /// Regression test: work that became due while the shop was stopped, or when the test clock was
+    /// advanced, was reported as late just before the leader did it.
+    #[test]
+    fn overdue_work_is_mailed_only_if_the_leader_does_not_catch_up() {
+        for name in ["draw_late", "mail_delayed"] {
+            let check = CHECKS.iter().find(|it| it.name == name).unwrap();
+            let overdue = [Raised { check, node: None, detail: "it has waited".to_owned() }];
+            let mut history = History::default();
+            let mut mails_at = |second: i64, raised: &[Raised]| {
+                let now = Millis::new(second * 1000);
+                history.due(raised, &ClusterStatus::default(), &AlarmMails::default(), now).len()
+            };
+            assert_eq!(mails_at(0, &overdue), 0, "{name}");
+            assert_eq!(mails_at(2, &overdue), 0, "{name}");
+            assert_eq!(mails_at(3, &[]), 0, "{name}");
+            assert_eq!(mails_at(60, &overdue), 0, "{name}");
+            assert_eq!(mails_at(65, &overdue), 1, "{name}");
+        }
     }
 
     #[test]
