@@ -24,8 +24,8 @@ const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 
 const AT_ONCE: Duration = Duration::ZERO;
-/// Longer than a leader takes to do work that is already overdue when it first sees it, as after a
-/// restart of the whole shop or an advance of the test clock. The mail still leaves within 10 s.
+/// Gives the leader time to do or retry work that is already overdue when it first sees it, as after
+/// a restart of the whole shop or an advance of the test clock. The mail is still queued within 10 s.
 const CATCH_UP_TIME: Duration = Duration::from_secs(4);
 /// Longer than a node takes to restart, or a usual host to reboot.
 pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
@@ -187,7 +187,7 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(mail::alarms::held),
         remedy: "Repair the account or the server; held mail then leaves",
         page: "/manual/runbook/mail-held",
-        mail_after: AT_ONCE,
+        mail_after: CATCH_UP_TIME,
     },
     Check {
         name: "mail_delayed",
@@ -222,7 +222,7 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(webhook::alarm::failing),
         remedy: "See why with `firstcome webhook deliveries`, repair the server, and enable the webhook; or disable or remove it",
         page: "/manual/integrate/events",
-        mail_after: AT_ONCE,
+        mail_after: CATCH_UP_TIME,
     },
     Check {
         name: "member_behind",

@@ -173,7 +173,7 @@ mod tests {
     /// advanced, was reported as late just before the leader did it.
     #[test]
     fn overdue_work_is_mailed_only_if_the_leader_does_not_catch_up() {
-        for name in ["draw_late", "mail_delayed"] {
+        for name in ["draw_late", "mail_delayed", "mail_held", "webhook_failing"] {
             let check = CHECKS.iter().find(|it| it.name == name).unwrap();
             let overdue = [Raised { check, node: None, detail: "it has waited".to_owned() }];
             let mut history = History::default();
