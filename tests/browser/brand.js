@@ -13,8 +13,8 @@ const { textOf } = require("./mail");
 const { inspect } = require("./tour");
 const { complaints, pathOf, submit, visitor } = require("./visitor");
 
-// A busy machine should not cause elections of its own.
-const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
+// A busy machine should not cause elections, or a slow_disk alarm, whose mail is partly in English.
+const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\ndisk.slow = "1h"\n';
 const [PHONE_SIZE, DESK_SIZE] = [{ width: 390, height: 844 }, { width: 1280, height: 800 }];
 const NAME = "Fjell Runner Jubiläumssondereditionswanderschuh";
 const WHITE_LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 440 100"><text x="4" y="76" textLength="432" font-size="72" font-weight="900" fill="#fff">NORDKICK</text></svg>';
@@ -187,9 +187,7 @@ run(async () => {
     if (language !== "de") continue;
     await until("the last mail", () => cluster.mails().some((mail) => textOf(mail).includes("wie gewünscht storniert")));
     assert(cluster.mails().some((mail) => mail.includes('filename="receipt.json"')));
-    // A busy machine can raise an alarm such as slow_disk, whose cause and remedy exist only in English.
-    const texts = cluster.mails().map(textOf).filter((text) => !text.includes("Dieser Alarm bestand"));
-    for (const text of texts) assert.doesNotMatch(text.replace(/http\S+/g, ""), ENGLISH);
+    for (const mail of cluster.mails()) assert.doesNotMatch(textOf(mail).replace(/http\S+/g, ""), ENGLISH);
   }
   await anotherSiteShowsTheSale(world);
   assert.deepEqual([...complaints], []);
