@@ -3,8 +3,8 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` and `golden/v4` have the
-//! values of levels 3 and 4. All are released, so nothing rewrites them. For a level that is not released,
+//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` to `golden/v5` have the
+//! values of levels 3 to 5. All are released, so nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
@@ -70,7 +70,7 @@ fn values_at_level_4_are_byte_for_byte_what_they_were() {
 }
 
 #[test]
-fn values_at_level_5_are_as_recorded() {
+fn values_at_level_5_are_byte_for_byte_what_they_were() {
     compare("v5/values.hex", &level5::all());
 }
 
