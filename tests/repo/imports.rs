@@ -23,7 +23,7 @@ impl Crate {
             let mut module: Path =
                 file.trim_end_matches(".rs").split('/').map(Into::into).collect();
             module.pop_if(|last| matches!(last.as_str(), "mod" | "lib" | "main"));
-            let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
+            let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
             (module, Source::of(&tokens(code)))
         });
         Self(modules.filter(|(module, _)| !module.iter().any(|it| it == "tests")).collect())
@@ -168,6 +168,7 @@ fn a_cycle_is_found_behind_re_exports_and_in_inline_paths() {
     let both_ways = [["draft -> shop::row", "shop::row -> draft"]];
     assert_eq!(cycles("fn keep(_: crate::Draft) {}"), both_ways);
     assert_eq!(cycles("use super::super::draft::*;"), both_ways);
+    assert_eq!(cycles("#[cfg(test)]\nmod tests;\n\nuse crate::Draft;"), both_ways);
     assert!(cycles("use super::Other;\n// crate::Draft").is_empty());
     assert!(cycles("#[cfg(test)]\nmod tests { use crate::Draft; }").is_empty());
 }

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use firstcome_http::{BareProxy, PeerAddress};
 use http::HeaderMap;
 
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::limit::local_proxy::X_FORWARDED_FOR;
 use crate::limit::rate::RateLimits;
 

@@ -9,6 +9,7 @@ pub(crate) mod client;
 pub(crate) mod connections;
 pub(crate) mod guesses;
 pub(crate) mod key;
+pub(crate) mod kind;
 pub(crate) mod local_proxy;
 pub(crate) mod pool;
 pub(crate) mod rate;

@@ -24,8 +24,8 @@ use ipnet::IpNet;
 use parking_lot::Mutex;
 
 use crate::caller::Caller;
-use crate::limit::budget::Budget;
 use crate::limit::key::Client;
+use crate::limit::kind::Budget;
 use crate::problem::{Code, Problem};
 
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");

@@ -9,7 +9,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::{JSON, Operation, SchemaOf, Success, Verb, schema_of};
 use firstcome_domain::Permission;
 
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::problem::Code;
 
 /// Maximum size of a JSON body.

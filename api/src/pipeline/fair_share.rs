@@ -8,8 +8,8 @@ use http::Request;
 
 use super::direct::Endpoints;
 use super::{priority, standing};
-use crate::limit::budget::Budget;
 use crate::limit::key::Client;
+use crate::limit::kind::Budget;
 use crate::server::startup_gate;
 
 /// Serves an external request, first throttling its client if that exceeds its fair share. Once an

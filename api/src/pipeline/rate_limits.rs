@@ -7,8 +7,8 @@ use http::HeaderMap;
 
 use crate::app::App;
 use crate::caller::Caller;
-use crate::limit::budget::Budget;
 use crate::limit::client::ClientAddress;
+use crate::limit::kind::Budget;
 use crate::limit::rate::{Checked, is_refunded, tighter};
 use crate::openapi::spec::Spec;
 use crate::problem::Problem;

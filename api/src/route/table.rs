@@ -46,7 +46,7 @@ macro_rules! routes {
         $crate::openapi::spec::Spec { $($field: routes!(@value $field $value),)* ..$base }
     };
     (@value permission $value:expr) => { routes!(@in firstcome_domain::Permission, $value) };
-    (@value budget $value:expr) => { routes!(@in crate::limit::budget::Budget, $value) };
+    (@value budget $value:expr) => { routes!(@in crate::limit::kind::Budget, $value) };
     (@value codes $value:expr) => { routes!(@in crate::problem::Code, $value) };
     (@value $field:ident $value:expr) => { $value };
     (@in $($words:ident)::+, $value:expr) => {{

@@ -30,7 +30,7 @@ use super::ledger;
 use super::order_columns::{DOOR, OrderColumns, PARCEL, door_list_rows, parcel};
 use super::order_filter::{FILTERS, OrderSearch, PRE_ORDER};
 use crate::import::options;
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};

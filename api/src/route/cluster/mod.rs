@@ -27,7 +27,7 @@ use firstcome_raft::ClusterStatus;
 use futures_util::stream;
 use serde::Serialize;
 
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::{Form, KeyRule, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};

@@ -24,7 +24,7 @@ use firstcome_storage::query::{Page, ReadView};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::caller::Caller;
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::openapi::spec::{Form, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};

@@ -24,7 +24,7 @@ use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 use uuid::Uuid;
 
 use super::delivery::Delivery;
-use crate::limit::budget::Budget;
+use crate::limit::kind::Budget;
 use crate::openapi::spec::{Form, KeyRule, Spec, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
