@@ -12,7 +12,7 @@ use crate::support::http::Request;
 use crate::support::serve::terminate;
 
 /// Without this, a node does not use a bridge on loopback.
-const LOOPBACK: &str = "--set=webhooks.private_networks=127.0.0.0/8";
+pub(crate) const LOOPBACK: &str = "--set=webhooks.private_networks=127.0.0.0/8";
 
 impl Shop {
     /// Returns the name, summary and storage time of each stored connection. The summary is read
@@ -25,7 +25,7 @@ impl Shop {
 
     /// Asserts that the stored connections equal those that the old release recorded.
     #[track_caller]
-    fn has_its_connections(&self) {
+    pub(crate) fn has_its_connections(&self) {
         let old = self.facts["connections"].as_array().expect("a list");
         assert_eq!(self.stored_connections(), old.iter().map(settings_of).collect::<Vec<_>>());
     }
@@ -33,7 +33,7 @@ impl Shop {
     /// Asserts that the transactions export contains every row that the old release exported. New
     /// columns may follow the old ones.
     #[track_caller]
-    fn has_its_transactions(&self) {
+    pub(crate) fn has_its_transactions(&self) {
         let export = Request::get("/v1/admin/exports/transactions").by(&self.admin);
         let export = export.text_from(&self.address).expect("a file");
         for row in text(&self.facts["transactions"]).lines() {
@@ -41,9 +41,24 @@ impl Shop {
         }
     }
 
+    /// Starts a node with ACME, and asserts that it serves the stored certificate.
+    pub(crate) fn serves_its_certificate(&mut self) {
+        let _node = self.start_with(&[
+            "--set=tls.acme.name=localhost",
+            "--set=tls.acme.url=https://127.0.0.3:1/dir",
+            "--set=node.listen.http=127.0.0.1:0",
+            "--set=node.listen.https=127.0.0.1:0",
+        ]);
+        let (now, old) = (|| self.get("/v1/cluster/certs"), &self.facts["certificates"]);
+        let served = |all: &Value| all["members"][0]["certificates"][0]["fingerprint"].clone();
+        let fingerprint = until("it is served", || Some(served(&now())).filter(Value::is_string));
+        assert_eq!(fingerprint, served(old));
+        contains(&now()["acme"], &old["acme"], "acme");
+    }
+
     /// Waits until the refunds of the fixture's order `name` total `amount`.
     #[track_caller]
-    fn refunds(&self, name: &str, amount: i64) {
+    pub(crate) fn refunds(&self, name: &str, amount: i64) {
         until(&format!("{name} got {amount} back"), || {
             (self.order(name)["payment"]["refunded"]["amount"] == amount).then_some(())
         });
@@ -92,18 +107,7 @@ fn a_copy_from_the_old_backup_has_no_connections() {
 
 #[test]
 fn the_old_certificate_is_served_without_a_new_acme_order() {
-    let mut shop = Shop::unpack(4);
-    let _node = shop.start_with(&[
-        "--set=tls.acme.name=localhost",
-        "--set=tls.acme.url=https://127.0.0.3:1/dir",
-        "--set=node.listen.http=127.0.0.1:0",
-        "--set=node.listen.https=127.0.0.1:0",
-    ]);
-    let (now, old) = (|| shop.get("/v1/cluster/certs"), &shop.facts["certificates"]);
-    let served = |all: &Value| all["members"][0]["certificates"][0]["fingerprint"].clone();
-    let fingerprint = until("it is served", || Some(served(&now())).filter(Value::is_string));
-    assert_eq!(fingerprint, served(old));
-    contains(&now()["acme"], &old["acme"], "acme");
+    Shop::unpack(4).serves_its_certificate();
 }
 
 #[test]

@@ -30,6 +30,7 @@ mod level_1_data;
 mod level_2_data;
 mod level_3_data;
 mod level_4_data;
+mod level_5_data;
 mod lost_shop;
 mod maintenance;
 mod member_retries;

@@ -1,0 +1,275 @@
+//! What the last release at feature level 5 stored (`tests/fixtures/level-5`), opened by this one.
+//!
+//! Every server that it knows is on loopback port 1, where nothing answers, so mail stays queued.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::level_1_data::{NEWEST, Shop, contains, text};
+use crate::level_4_data::LOOPBACK;
+use crate::orders::HOME;
+use crate::support::cluster::{free_ports, until};
+use crate::support::http::Request;
+use crate::support::process::Running;
+use crate::support::relay::Relay;
+use crate::support::serve::terminate;
+use crate::support::transcript::own_host;
+
+/// The price of one unit.
+const PRICE: i64 = 15_000;
+/// One unit and the shipping fee.
+const TOTAL: i64 = 18_000;
+/// What has arrived for each order that is paid in part.
+const DEPOSIT: i64 = 5_000;
+
+/// Starts a node on the fixture's data, and finalizes the upgrade.
+fn upgraded() -> (Shop, Running) {
+    let mut shop = Shop::unpack(5);
+    let node = shop.start_with(&[LOOPBACK]);
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), NEWEST);
+    (shop, node)
+}
+
+impl Shop {
+    fn payment_id(&self, name: &str) -> String {
+        text(&self.order(name)["payment"]["id"]).to_owned()
+    }
+
+    /// Records a transfer, and asserts that the order is then paid without a surplus.
+    #[track_caller]
+    fn is_paid_by(&self, name: &str, amount: i64) {
+        let order = self.act(&self.admin, name, "transfers", &json!({"amount": amount}));
+        let payment = json!({"received": {"amount": TOTAL}, "refunds": []});
+        contains(&order, &json!({"status": "paid", "payment": payment}), name);
+    }
+
+    /// Records that staff have paid back what the order owed, and asserts that it was `amount`.
+    #[track_caller]
+    fn pays_back(&self, name: &str, amount: i64) {
+        let payment = self.payment_id(name);
+        self.run(&format!("payment resolve {payment} --outcome refunded --reason transferred"));
+        let refunds = json!([{"amount": {"amount": amount}, "status": "succeeded"}]);
+        contains(&self.order(name)["payment"]["refunds"], &refunds, name);
+    }
+
+    #[track_caller]
+    fn stops_with_valid_data(&self, node: Running) {
+        assert_eq!(terminate(node), 0);
+        self.run("inspect check");
+    }
+}
+
+#[test]
+fn the_old_log_leads_to_the_old_state_hash() {
+    Shop::unpack(5).replays_its_log();
+}
+
+#[test]
+fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+    let mut shop = Shop::unpack(5);
+    let restore = "backup restore shop.backup --connections=keep";
+    let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
+    let restored = shop.run(&format!("{restore} {point} --data-dir=new --json"));
+    let restored: Value = serde_json::from_str(&restored).expect("JSON");
+    assert_eq!(restored["hash"], shop.facts["hash"]);
+
+    fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
+    shop.run(restore);
+    let node = shop.start_with(&[LOOPBACK]);
+    assert_eq!(shop.level(), 5);
+    shop.has_its_archive();
+    shop.has_its_connections();
+    assert_eq!(shop.order("short")["payment"]["received"]["amount"], DEPOSIT);
+    shop.stops_with_valid_data(node);
+}
+
+#[test]
+fn a_new_host_gets_its_settings_from_the_old_backup() {
+    let (shop, address) = (Shop::unpack(5), own_host());
+    let [http, https] = free_ports(2)[..] else { unreachable!() };
+    // Without `--force`, the command would look for the old shop on port 80 of this machine.
+    shop.run(&format!(
+        "init --json --dir host --address {address} --from shop.backup --connections keep --force \
+         --set node.listen.http={address}:{http} --set node.listen.https={address}:{https}"
+    ));
+    let read = |file| fs::read_to_string(shop.here.path().join("host").join(file)).expect(file);
+    let settings = read("cluster.toml");
+    for line in ["backup.keep = 7", r#"tls.acme.url = "https://127.0.0.3:1/dir""#] {
+        assert!(settings.contains(line), "{line} is not in {settings}");
+    }
+    assert!(read("tls.acme.ca").contains("BEGIN CERTIFICATE"));
+}
+
+#[test]
+fn the_old_certificate_is_served_without_a_new_acme_order() {
+    Shop::unpack(5).serves_its_certificate();
+}
+
+#[test]
+fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
+    let mut shop = Shop::unpack(5);
+    let node = shop.start_with(&[LOOPBACK]);
+    assert_eq!(shop.level(), 5);
+    shop.shows_what_it_did("nothing is left out");
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), NEWEST);
+    shop.shows_what_it_did("audit-log");
+    shop.has_its_archive();
+    shop.has_its_connections();
+    shop.has_its_transactions();
+    assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
+    assert!(shop.run("order search surplus --json").contains(shop.id("surplus")));
+
+    let thumbnail = &shop.facts["thumbnail"];
+    let bytes: Vec<u8> = serde_json::from_value(thumbnail["bytes"].clone()).expect("bytes");
+    let served = Request::get(text(&thumbnail["path"])).text_from(&shop.address).expect("a file");
+    assert_eq!(served, String::from_utf8_lossy(&bytes));
+
+    // The bucket is gone, so only the stored response can say that it has passed its test.
+    let stored = &shop.facts["stored_response"];
+    let operator = shop.run(&format!("token --role=admin --subject={}", text(&stored["by"])));
+    let retry =
+        Request::post(text(&stored["path"]), "{}").by(operator.trim()).key("before-the-upgrade");
+    assert_eq!(shop.send(retry).body, stored["body"]);
+    shop.stops_with_valid_data(node);
+}
+
+#[test]
+fn old_reservations_are_committed_and_paid() {
+    let (shop, node) = upgraded();
+    shop.run(&format!(
+        "order address {} --address {HOME} --subject {}",
+        shop.id("reserved_without_address"),
+        text(&shop.facts["customer"])
+    ));
+    let seen = json!({"expected_total": {"amount": TOTAL, "currency": "KRW"}});
+    for name in ["reserved", "reserved_again", "reserved_without_address"] {
+        assert_eq!(shop.order(name)["reservation"], true, "{name}");
+        assert_ne!(shop.act(&shop.customer, name, "commitments", &seen)["reservation"], true);
+        shop.is_paid_by(name, TOTAL);
+    }
+    shop.is_paid_by("committed", TOTAL);
+
+    // Only the deposit made this order binding.
+    shop.run(&format!("order reverse-transfer {} --number 1", shop.id("committed_by_deposit")));
+    assert_eq!(shop.order("committed_by_deposit")["reservation"], true);
+
+    shop.act(&shop.admin, "blocks_the_waitlist", "cancellations", &json!({}));
+    let entry = format!("/v1/waitlist-entries/{}", text(&shop.facts["waitlist_entry"]));
+    let order = until("the entry is served", || {
+        shop.send(Request::get(&entry).by(&shop.customer)).body["order_id"]
+            .as_str()
+            .map(|id| shop.get(&format!("/v1/admin/orders/{id}")))
+    });
+    assert_eq!(order["reservation"], true);
+    shop.stops_with_valid_data(node);
+}
+
+#[test]
+fn old_payments_are_completed_paid_back_or_expired() {
+    let (shop, node) = upgraded();
+    shop.is_paid_by("short", TOTAL - DEPOSIT);
+    shop.is_paid_by("pre_order_with_deposit", TOTAL - DEPOSIT);
+    shop.pays_back("surplus", 2_000);
+    shop.reaches("surplus", "paid", "paid");
+    shop.pays_back("canceled_with_deposit", DEPOSIT);
+    for (name, received) in
+        [("waived", PRICE), ("in_two_parts", TOTAL), ("corrected", TOTAL), ("reinstated", TOTAL)]
+    {
+        shop.act(&shop.admin, name, "refunds", &json!({}));
+        shop.pays_back(name, received);
+    }
+    let again = shop.act(&shop.admin, "reversed", "reinstatements", &json!({}));
+    assert_eq!(again["status"], "payment_pending");
+
+    for name in ["total_differs", "unpaid_elsewhere"] {
+        shop.run(&format!("payment review {} --reason accepted", shop.payment_id(name)));
+        shop.reaches(name, "paid", "paid");
+    }
+
+    // Buyers have six days to pay, or nine for a transfer in the other shop.
+    shop.run("clock advance 168h");
+    shop.reaches("reserved_wishlist", "expired", "canceled");
+    shop.reaches("after_the_backup", "expired", "refund_pending");
+    shop.pays_back("after_the_backup", DEPOSIT);
+    assert_eq!(shop.order("transfer_elsewhere")["status"], "payment_pending");
+    shop.stops_with_valid_data(node);
+}
+
+#[test]
+fn old_returns_withdrawals_and_deliveries_are_completed() {
+    let (shop, node) = upgraded();
+    let (admin, empty) = (&shop.admin, &json!({}));
+    // The old release mailed this code for the order `delivered`.
+    let withdrawal = shop.facts["withdrawal"].to_string();
+    shop.send(
+        Request::post("/v1/auth/withdrawals", &withdrawal).key("a-withdrawal-with-the-old-code"),
+    );
+    for (name, amount) in
+        [("delivered", PRICE + TOTAL), ("returning_in_part", PRICE), ("withdrawn_by_letter", PRICE)]
+    {
+        shop.act(admin, name, "return-receipts", &json!({"restock": true}));
+        shop.refunds(name, amount);
+    }
+    shop.act(admin, "undecided", "withdrawal-decisions", &json!({"accept": true}));
+    shop.refunds("undecided", TOTAL);
+    shop.pays_back("refund_owed", TOTAL);
+    shop.act(&shop.customer, "pre_order", "cancellations", empty);
+    shop.refunds("pre_order", TOTAL);
+
+    assert_ne!(shop.act(admin, "assumed", "deliveries", empty)["status_assumed"], true);
+    shop.run("clock advance 420h");
+    for name in ["assumed", "reported_late"] {
+        shop.reaches(name, "confirmed", "paid");
+    }
+    shop.stops_with_valid_data(node);
+}
+
+#[test]
+fn old_queued_mails_and_reminders_are_sent() {
+    let ((shop, node), relay) = (upgraded(), Relay::start());
+    shop.run(&format!("connection set smtp --host 127.0.0.1 --port {} --tls none", relay.port));
+    // Skips the backoff of the mails that have already been tried.
+    shop.run("clock advance 10m");
+    let queued = shop.facts["pending_mails"].as_array().expect("a list");
+    until("the old mails have left the outbox", || {
+        let outbox = shop.get("/v1/admin/effects?limit=100").to_string();
+        queued.iter().all(|it| !outbox.contains(text(&it["id"]))).then_some(())
+    });
+    // A mail's `Message-ID` is the id of its effect.
+    let sent_about = |order: &Value| -> String {
+        let effects = queued.iter().filter(|it| it["order_id"] == *order);
+        effects.flat_map(|it| relay.with(text(&it["id"]))).collect()
+    };
+    for (name, words) in [
+        ("reserved_without_address", "only a reservation"),
+        ("reserved_again", "by mistake"),
+        ("committed", "IBAN DE00"),
+        ("short", "13,000 is still missing"),
+        ("surplus", "2,000 more"),
+        ("waived", "15,000 as full payment"),
+        ("canceled_with_deposit", "We are refunding"),
+        ("reinstated", "It replaces order"),
+        ("pre_order", "2090"),
+        ("delivered", "6012"),
+        ("returning_in_part", "Your return request"),
+        ("withdrawn_by_letter", "your withdrawal"),
+    ] {
+        let mails = sent_about(&shop.facts["orders"][name]);
+        assert!(mails.contains(words), "{name}: {words} is not in {mails}");
+    }
+    let paid = sent_about(&shop.facts["orders"]["in_two_parts"]);
+    assert!(!paid.contains("Please pay"), "outdated mails are dropped: {paid}");
+    let others = sent_about(&Value::Null);
+    for words in ["mail_held", "shop.localhost", shop.sale("soon")] {
+        assert!(others.contains(words), "{words} is not in {others}");
+    }
+
+    // Two buyers booked this reminder, and one has canceled it.
+    shop.run("clock advance 47h");
+    let reminder = until("the reminder is sent", || relay.with("Shirts").pop());
+    assert!(reminder.contains("To: kim@example.com") && reminder.contains("Gray"), "{reminder}");
+    shop.stops_with_valid_data(node);
+}
