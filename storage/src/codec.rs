@@ -7,14 +7,18 @@
 //! the way out is a further version of each type. Field order and enum variant order are the
 //! format; golden bytes in the tests pin them.
 
+use std::sync::Arc;
+
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::Bytes;
 use firstcome_domain::command::NewCustomer;
 use firstcome_domain::kernel::actor::Actor;
+use firstcome_domain::kernel::row::TableId;
 pub use firstcome_domain::kernel::version::RELEASE;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level, Versioned};
 use firstcome_domain::receipt::ReceiptKey;
-use firstcome_domain::{Action, Command};
+use firstcome_domain::registry::{AnyRow, Declared, KindVisitor, visit_kind};
+use firstcome_domain::{Action, Command, Outcome};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -149,6 +153,25 @@ pub fn decode_versioned<T: Versioned>(bytes: &[u8], what: &str) -> Result<T, Dec
         Some(decoded) => decoded,
         None => Err(unknown_version(what, version)),
     }
+}
+
+/// Decodes a row of `table`. Returns `None` if this release has no such table.
+pub(crate) fn decode_row(table: TableId, bytes: &[u8]) -> Option<Result<AnyRow, DecodeError>> {
+    struct Decode<'a>(&'a [u8]);
+    impl KindVisitor for Decode<'_> {
+        type Output = Result<AnyRow, DecodeError>;
+
+        fn kind<R: Declared>(self) -> Self::Output {
+            Ok(R::into_any(Arc::new(decode_versioned(self.0, R::NAME)?)))
+        }
+    }
+    visit_kind(table, Decode(bytes))
+}
+
+/// Decodes the outcome of a command. Other crates call this instead of [`decode_versioned`], so
+/// that they do not compile the large decoder again.
+pub fn decode_outcome(bytes: &[u8]) -> Result<Outcome, DecodeError> {
+    decode_versioned(bytes, "an outcome")
 }
 
 /// Returns the error for an unknown format version: malformed for 0, which no release writes, and

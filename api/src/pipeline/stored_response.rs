@@ -104,8 +104,7 @@ fn find(call: &Call, key: ReceiptKey, secret: &[u8; 32]) -> Result<Option<ApiRes
     if receipt.key != key {
         return Err(Problem::new(Code::IdempotencyKeyReused));
     }
-    let Ok(Outcome::Done(Done::Response(sealed))) =
-        codec::decode_versioned(&receipt.outcome.0, "outcome")
+    let Ok(Outcome::Done(Done::Response(sealed))) = codec::decode_outcome(&receipt.outcome.0)
     else {
         return Err(Problem::new(Code::Internal));
     };

@@ -2,7 +2,7 @@
 
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
-use firstcome_domain::{Millis, View};
+use firstcome_domain::{Millis, RowSource, View as _};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use xxhash_rust::xxh3::xxh3_64;
@@ -57,7 +57,7 @@ impl Left {
 impl SaleBrief {
     /// Builds the public summary of a sale, even if its product is a draft. Returns `None` if a row
     /// that it needs is missing.
-    pub fn read(view: &impl View, sale: &Sale, now: Millis) -> Option<Self> {
+    pub fn read(view: &dyn RowSource, sale: &Sale, now: Millis) -> Option<Self> {
         let product = view.get::<Product>(sale.product)?.row.version;
         let shop = (view.shop().row.version, view.settings().pay_within_ms / 1000);
         SaleContext::read(view, sale, now, true, |context| {

@@ -7,7 +7,7 @@ use firstcome_domain::id::{EventId, OrderId};
 use firstcome_domain::journal::Journal;
 use firstcome_domain::order::Order;
 use firstcome_domain::value::Stamp;
-use firstcome_domain::{Actor, Revision, View};
+use firstcome_domain::{Actor, Revision, RowSource, View as _};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -47,13 +47,13 @@ impl EventBody {
     }
 
     /// Converts the events of one log entry to their API representation, each with its offset.
-    pub fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
+    pub fn all(entry: &Journal, rows: &dyn RowSource) -> impl Iterator<Item = (u32, Self)> {
         let offsets = (0_u16..).zip(&entry.events);
         offsets.map(move |(offset, fact)| (offset.into(), Self::of(entry, offset, fact, rows)))
     }
 
     /// Converts the event at `offset` in a log entry to its API representation.
-    pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &impl View) -> Self {
+    pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &dyn RowSource) -> Self {
         let order = order_of(fact).and_then(|id| rows.get::<Order>(id));
         let data = event_data::of(fact, entry.stamp, order.as_deref());
         Self {

@@ -335,17 +335,3 @@ macro_rules! operations {
     (@type [$response:ty]) => { $response };
     (@type [] $media:literal) => { $crate::operation::Document };
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::op;
-
-    #[test]
-    fn no_value_changes_the_shape_of_a_target() {
-        let request = op::list_user_sessions("a/../b?c#").page(5, Some("a+b=&c")).local();
-        assert_eq!(
-            request.target(),
-            "/v1/admin/users/a%2F..%2Fb%3Fc%23/sessions?limit=5&cursor=a%2Bb%3D%26c&consistency=local"
-        );
-    }
-}

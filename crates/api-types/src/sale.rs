@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::sale::{Disclosure, Phase, Sale, variant};
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::{Millis, View};
+use firstcome_domain::{Millis, RowSource, View as _};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -105,7 +105,7 @@ impl SaleContext<'_> {
     /// Reads a sale's product, stock and variants, and passes them to `show`. Returns `None` if a
     /// row is missing, or if the product is a draft and `staff` is false.
     pub fn read<R>(
-        view: &impl View,
+        view: &dyn RowSource,
         sale: &Sale,
         now: Millis,
         staff: bool,

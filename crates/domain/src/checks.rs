@@ -13,11 +13,10 @@ use crate::sale::row::{Phase, Sale};
 use crate::sale::variant;
 use crate::seeded::orders as seeded;
 use crate::stock::row::{Balances, Pool, PoolId};
-use crate::view::View;
 
 /// Publishes one `stock.changed` per written pool, then an event for each sale that sold out or
 /// became available again.
-pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
     let mut events = Vec::new();
     let mut emptied_or_filled = Vec::new();
     for (before, now) in draft.written::<Pool>() {
@@ -51,10 +50,7 @@ pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
 
 /// Returns a parent sale with its available units, if this decision sold it out or made it
 /// available again.
-fn emptied_or_filled_parent<V: View>(
-    draft: &mut Draft<'_, V>,
-    id: SaleId,
-) -> Option<(SaleId, u64)> {
+fn emptied_or_filled_parent(draft: &mut Draft<'_>, id: SaleId) -> Option<(SaleId, u64)> {
     let parent = draft.get::<Sale>(id)?;
     let had_units = variant::all_of(draft.base(), &parent).iter().any(|it| it.available() > 0);
     let available = variant::available(draft, &parent);
@@ -63,7 +59,7 @@ fn emptied_or_filled_parent<V: View>(
 
 /// Panics unless applying this decision's stock movements to each written pool's old balances gives
 /// its new balances, with none going negative (invariants S1 and S2).
-pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
+pub(crate) fn ledger_explains_accounts(draft: &Draft<'_>) {
     // Sorted by key, and therefore by pool id, for the binary search below.
     let mut rebuilt: Vec<(&Pool, Balances)> = draft
         .written::<Pool>()
@@ -83,7 +79,7 @@ pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
 /// Panics if a written order breaks invariant S9: a terminal status changes only by an accepted
 /// withdrawal or a late delivery, no order returns to `PaymentPending`, and a terminal order has no
 /// timer.
-pub(crate) fn orders_move_forward<V: View>(draft: &Draft<'_, V>) {
+pub(crate) fn orders_move_forward(draft: &Draft<'_>) {
     for (before, now) in draft.written::<Order>() {
         let id = now.id;
         if let Some(before) = before {

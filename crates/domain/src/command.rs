@@ -96,7 +96,6 @@ pub use crate::user::command::{
     AdminBootstrap, EmailChangeConfirm, EmailChangeRequest, NewCustomer, PasswordChange,
     PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate, UserUpdateExtra,
 };
-use crate::view::View;
 pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistRemove};
 pub use crate::webhook::command::{
     RoundEnd, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
@@ -243,9 +242,9 @@ macro_rules! commands {
                 }
             }
 
-            pub(crate) fn decide<V: View>(
+            pub(crate) fn decide(
                 &self,
-                draft: &mut Draft<'_, V>,
+                draft: &mut Draft<'_>,
                 actor: Actor,
             ) -> Result<Done, Refusal> {
                 match self {

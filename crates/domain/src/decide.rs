@@ -39,7 +39,7 @@ use crate::session::rules as session;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::user::rules as user;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::promotion;
 use crate::{checks, field, permission, sweep};
 
@@ -118,7 +118,7 @@ impl Recorded {
 /// Runs due timers and then one command against the state in `view`, and returns the outcome with
 /// the row changes to apply. A retry with the same idempotency key gets the stored outcome. Every
 /// command in every state gives an outcome: a success or a refusal.
-pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
+pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision {
     let Command { actor, newcomer, action, .. } = command;
     let mut draft = Draft::new(view, stamp);
     let is_tick = matches!(action, Action::Tick(_)) && *actor == Actor::Node;
@@ -207,7 +207,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
 }
 
 /// Gives the units that the command freed to the waitlists, and updates the stock in the outcome.
-fn serve_waitlists<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
+fn serve_waitlists(draft: &mut Draft<'_>, mut done: Done) -> Done {
     draft.act_as(Actor::Node);
     promotion::run(draft);
     if let Done::Product(_, pool) | Done::Sale(_, pool, _) | Done::Stock(pool) = &mut done {
@@ -232,7 +232,7 @@ fn serve_waitlists<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
 /// The caller must ensure that the view is fresh, and marks the answer as early.
 /// [`Refusal::needs_current_rows`] says how fresh.
 pub fn early_refusal(
-    view: &impl View,
+    view: &dyn RowSource,
     command: &Command,
     log_time: Millis,
     clock: Option<Millis>,
@@ -300,7 +300,7 @@ pub fn early_refusal(
 /// Returns whether a command adds long-lived rows and can wait, such as a new order, account or
 /// product, and is not a retry of a decided command. Only such commands are refused when disk space
 /// is low, because payments, cancellations and deadlines cannot wait.
-pub fn adds_rows(view: &impl View, command: &Command, now: Millis) -> bool {
+pub fn adds_rows(view: &dyn RowSource, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,
         Action::OrderCreate(_)
@@ -345,7 +345,7 @@ pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
 
 /// Returns the newest outcome stored for the idempotency key that `scope` identifies, expired or
 /// not, and when it was decided.
-pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, Stamp)> {
+pub fn find_receipt(view: &dyn RowSource, scope: ReceiptScope) -> Option<(Receipt, Stamp)> {
     let (first, last) = (Revision::new(0), Revision::new(u64::MAX));
     let head = scope.head();
     let found = view.scan::<ReceiptsByScope>((head, first), (head, last), RECEIPTS_MAX);
@@ -368,12 +368,12 @@ fn receipt_key(command: &Command) -> Option<ReceiptKey> {
 }
 
 /// Ends the decision with a refusal, without storing a receipt for retries.
-fn refuse<V: View>(draft: Draft<'_, V>, refusal: Refusal) -> Decision {
+fn refuse(draft: Draft<'_>, refusal: Refusal) -> Decision {
     end(draft, Answer::Decided(Outcome::Refused(refusal)), None, None)
 }
 
-fn end<V: View>(
-    mut draft: Draft<'_, V>,
+fn end(
+    mut draft: Draft<'_>,
     answer: Answer,
     receipt: Option<(ReceiptKey, Millis)>,
     staff: Option<Actor>,

@@ -6,6 +6,7 @@
 
 use std::cell::OnceCell;
 use std::mem;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use crate::change::Change;
@@ -16,17 +17,17 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::id::derived;
 use crate::kernel::key::Key;
-use crate::kernel::row::{Due, Index, TableId};
+use crate::kernel::row::{Due, TableId};
 use crate::kernel::value::{Millis, RowStamp, Stamp};
 use crate::kernel::version::Level;
 use crate::registry::{AnyRow, Declared, DueRow};
 use crate::settings::row::Settings;
 use crate::slots::{Slot, Slots};
-use crate::view::{FIRST_DUE, LAST_DUE, View};
+use crate::view::{FIRST_DUE, KeySink, LAST_DUE, RowSource, View as _};
 
 /// A decision in progress.
-pub(crate) struct Draft<'a, V: View> {
-    base: &'a V,
+pub(crate) struct Draft<'a> {
+    base: &'a dyn RowSource,
     stamp: Stamp,
     acting: Actor,
     /// The actor that the journal records: the node, until another actor causes a movement or an
@@ -46,10 +47,10 @@ pub(crate) struct Draft<'a, V: View> {
     is_quiet: bool,
 }
 
-impl<'a, V: View> Draft<'a, V> {
+impl<'a> Draft<'a> {
     /// Creates an empty write buffer over the state `base`, for the log entry at `stamp`. The actor
     /// is the node until [`Draft::act_as`] is called.
-    pub(crate) fn new(base: &'a V, stamp: Stamp) -> Self {
+    pub(crate) fn new(base: &'a dyn RowSource, stamp: Stamp) -> Self {
         Self {
             base,
             stamp,
@@ -78,13 +79,13 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     /// Returns a view of the stored state, without this draft's writes.
-    pub(crate) const fn base(&self) -> &'a V {
+    pub(crate) const fn base(&self) -> &'a dyn RowSource {
         self.base
     }
 
     /// Returns a view that includes this decision's writes in lookups by key. Index scans and row
     /// lists still show the state before the decision.
-    pub(crate) const fn after(&self) -> impl View + use<'_, 'a, V> {
+    pub(crate) const fn after(&self) -> impl RowSource + use<'_, 'a> {
         After(self)
     }
 
@@ -125,8 +126,12 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     fn slot<R: Declared>(&mut self, key: R::Key) -> &mut Slot {
+        self.slot_in(R::TABLE, Key::of(&key))
+    }
+
+    fn slot_in(&mut self, table: TableId, key: Key) -> &mut Slot {
         let base = self.base;
-        self.slots.get(R::TABLE, Key::of(&key), || base.get::<R>(key).map(R::into_any))
+        self.slots.get(table, key, || base.any_row(table, &key))
     }
 
     /// Returns up to `limit` rows of type `R` from the key `first` on, as they were before this
@@ -318,21 +323,27 @@ impl<'a, V: View> Draft<'a, V> {
     }
 }
 
-struct After<'d, 'a, V: View>(&'d Draft<'a, V>);
+struct After<'d, 'a>(&'d Draft<'a>);
 
-impl<V: View> View for After<'_, '_, V> {
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
-        let Some(slot) = self.0.slots.peek(R::TABLE, &Key::of(&key)) else {
-            return self.0.base.get(key);
-        };
-        slot.now.as_ref().and_then(R::from_any).cloned()
+impl RowSource for After<'_, '_> {
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow> {
+        match self.0.slots.peek(table, key) {
+            Some(slot) => slot.now.clone(),
+            None => self.0.base.any_row(table, key),
+        }
     }
 
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
-        self.0.base.scan::<I>(first, last, limit)
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) {
+        self.0.base.index_keys(index, range, limit, sink);
     }
 
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
-        self.0.base.rows(first, limit)
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow> {
+        self.0.base.any_rows(table, first, limit)
     }
 }

@@ -18,7 +18,7 @@ use crate::kernel::row::Index;
 use crate::kernel::value::Millis;
 use crate::session::row::{Session, SessionsByEnd};
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitlistEnded;
 
@@ -29,7 +29,7 @@ const ENDED_ENTRY_LIFE_MS: i64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Returns whether any expired row, such as a session, an API key or an e-mail code, is ready to be
 /// cleaned up at `now`.
-pub fn is_due(view: &impl View, now: Millis) -> bool {
+pub fn is_due(view: &dyn RowSource, now: Millis) -> bool {
     !sessions(view, now, 1).is_empty()
         || !api_keys(view, now, 1).is_empty()
         || !codes::<EmailCodesByEnd>(view, now, 1).is_empty()
@@ -44,7 +44,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
 
 /// Deletes at most `room` expired rows, such as sessions, API keys and e-mail codes. Returns how
 /// many it deleted.
-pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
+pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> usize {
     let (now, mut left) = (draft.now(), room);
     for (_, id) in sessions(draft.base(), now, left) {
         draft.delete::<Session>(id);
@@ -89,19 +89,19 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
     room.saturating_sub(left)
 }
 
-fn sessions(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, SessionId)> {
+fn sessions(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, SessionId)> {
     let last = (now, SessionId::new(u128::MAX));
     view.scan::<SessionsByEnd>((FIRST, SessionId::new(0)), last, limit)
 }
 
-fn api_keys(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, ApiKeyId)> {
+fn api_keys(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, ApiKeyId)> {
     let last = (now, ApiKeyId::new(u128::MAX));
     view.scan::<ApiKeysByEnd>((FIRST, ApiKeyId::new(0)), last, limit)
 }
 
 /// Returns up to `limit` keys of e-mail code rows that have expired by `now`, from the index `I`.
 fn codes<I: Index<Key = (Millis, EmailCodeKey)>>(
-    view: &impl View,
+    view: &dyn RowSource,
     now: Millis,
     limit: usize,
 ) -> Vec<I::Key> {
@@ -109,22 +109,22 @@ fn codes<I: Index<Key = (Millis, EmailCodeKey)>>(
     view.scan::<I>((FIRST, (0, [0; 32])), last, limit)
 }
 
-fn effects(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, EffectId)> {
+fn effects(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, EffectId)> {
     let last = (now, EffectId::new(u128::MAX));
     view.scan::<EffectsFailed>((FIRST, EffectId::new(0)), last, limit)
 }
 
-fn entries(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, WaitlistEntryId)> {
+fn entries(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, WaitlistEntryId)> {
     let last = Millis::new(now.get().saturating_sub(ENDED_ENTRY_LIFE_MS));
     let (first, last) = ((FIRST, WaitlistEntryId::new(0)), (last, WaitlistEntryId::new(u128::MAX)));
     view.scan::<WaitlistEnded>(first, last, limit)
 }
 
-fn failures(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, u32)> {
+fn failures(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, u32)> {
     view.scan::<LoginFailuresByEnd>((FIRST, 0), (now, u32::MAX), limit)
 }
 
 /// Returns up to `limit` buyers whose daily mail count has expired by `now`, each with its expiry.
-fn buyer_mails(view: &impl View, now: Millis, limit: usize) -> Vec<(Millis, UserId)> {
+fn buyer_mails(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, UserId)> {
     view.scan::<BuyerMailsByEnd>((FIRST, UserId::new(0)), (now, UserId::new(u128::MAX)), limit)
 }

@@ -286,4 +286,4 @@ pub use kernel::id::{
 pub use kernel::value::{Millis, Revision, Stamp};
 pub use kernel::{id, value};
 pub use outcome::{Done, Outcome, Refusal};
-pub use view::View;
+pub use view::{RowSource, View};

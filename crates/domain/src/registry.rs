@@ -186,6 +186,8 @@ pub struct TableDef {
     pub key_bytes: usize,
     /// See [`Row::BLOB`].
     pub is_blob: bool,
+    /// See [`Row::HOT`].
+    pub is_hot: bool,
 }
 
 /// A row kind that is in the registry.
@@ -284,6 +286,7 @@ macro_rules! rows {
             live: <$kind as Row>::LIVE,
             key_bytes: <<$kind as Row>::Key as KeyPart>::WIDTH,
             is_blob: <$kind as Row>::BLOB,
+            is_hot: <$kind as Row>::HOT,
         }),*];
 
         /// Calls the visitor with the row type that `table` stores. Returns `None` if this release

@@ -8,7 +8,6 @@ use crate::kernel::version::{Level, Versioned};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::stock::row::PoolId;
-use crate::view::View;
 
 /// A command: who may send it, what it touches, and what it does.
 pub(crate) trait Rule: Versioned {
@@ -40,7 +39,7 @@ pub(crate) trait Rule: Versioned {
     }
 
     /// Decides the command. Checks everything before it writes anything.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal>;
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal>;
 }
 
 /// Something that a command depends on, and that may have a due timer which has not run yet.

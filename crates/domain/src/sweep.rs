@@ -21,7 +21,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::values as seeded;
 use crate::stock::row::{Pool, PoolId, Usage};
-use crate::view::View;
 use crate::{expiry, extension, order, payment, sale, wishlist};
 
 /// Due rows handled by one Tick: about a millisecond of work, far below a heartbeat.
@@ -58,7 +57,7 @@ impl Rule for Tick {
     }
 
     /// Drops expired rows, and reports when the next Tick is needed.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let room = BACKGROUND_CHANGES_MAX.saturating_sub(draft.changes());
         let room = room.min(HOUSEKEEPING_ROWS_MAX);
         let dropped = expiry::run(draft, room);
@@ -70,7 +69,7 @@ impl Rule for Tick {
 
 /// Runs a limited batch of due timers, such as order expiries, before a command is decided. The
 /// batch is larger if `is_tick`, meaning that the command is the housekeeping command `Tick`.
-pub(crate) fn sweep<V: View>(draft: &mut Draft<'_, V>, is_tick: bool) {
+pub(crate) fn sweep(draft: &mut Draft<'_>, is_tick: bool) {
     if draft.base_next_due().is_none_or(|at| draft.now() < at) {
         return;
     }
@@ -90,7 +89,7 @@ pub(crate) fn sweep<V: View>(draft: &mut Draft<'_, V>, is_tick: bool) {
 }
 
 /// Runs a due row's timer.
-fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
+fn when_due(draft: &mut Draft<'_>, row: DueRow) {
     match row {
         DueRow::Product(id) => forget_timer(draft, id),
         DueRow::Sale(id) => sale::rules::when_due(draft, id),
@@ -101,7 +100,7 @@ fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
 
 /// Clears a product's timer, which is set when its waitlist could not be served in one log entry.
 /// Writing the product makes promotion visit it again.
-fn forget_timer<V: View>(draft: &mut Draft<'_, V>, id: ProductId) {
+fn forget_timer(draft: &mut Draft<'_>, id: ProductId) {
     if let Some(product) = draft.get::<Product>(id) {
         draft.put(Product { due_at: None, ..(*product).clone() });
     }
@@ -110,7 +109,7 @@ fn forget_timer<V: View>(draft: &mut Draft<'_, V>, id: ProductId) {
 /// Runs the due timers of the rows that a command touches. Returns `false` if that takes more
 /// changes than fit into one log entry, in which case the command cannot be decided yet.
 #[must_use]
-pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches: &[Touch]) -> bool {
+pub(crate) fn catch_up(draft: &mut Draft<'_>, actor: Actor, touches: &[Touch]) -> bool {
     let mut needs: Vec<(PoolId, u64)> = Vec::new();
     let mut is_current = true;
     for touch in touches {
@@ -148,25 +147,25 @@ pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches:
     is_current || seeded::ignores_backlog()
 }
 
-fn catch_up_hold<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, customer: UserId) -> bool {
+fn catch_up_hold(draft: &mut Draft<'_>, sale: SaleId, customer: UserId) -> bool {
     let sale = draft.get::<Sale>(sale).map_or(sale, |sale| sale.whole());
     let usage = draft.get::<Usage>((sale, customer));
     let holding = usage.and_then(|usage| usage.holding);
     holding.is_none_or(|order| catch_up_order(draft, order))
 }
 
-fn catch_up_order<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> bool {
+fn catch_up_order(draft: &mut Draft<'_>, id: OrderId) -> bool {
     extension::lazy::catch_up(draft, id);
     let due_at = draft.get::<Order>(id).and_then(|order| order.due_at);
     catch_up_row(draft, due_at, DueRow::Order(id))
 }
 
-fn catch_up_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> bool {
+fn catch_up_sale(draft: &mut Draft<'_>, id: SaleId) -> bool {
     let due_at = draft.get::<Sale>(id).and_then(|sale| sale.due_at);
     catch_up_row(draft, due_at, DueRow::Sale(id))
 }
 
-fn catch_up_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: DueRow) -> bool {
+fn catch_up_row(draft: &mut Draft<'_>, due_at: Option<Millis>, row: DueRow) -> bool {
     if !is_due(due_at, draft.now()) {
         return true;
     }
@@ -179,7 +178,7 @@ fn catch_up_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: 
 
 /// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`. Returns
 /// `false` if that does not fit into this log entry.
-fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
+fn catch_up_pool(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
     if !is_short(draft, pool, quantity) {
         return true;
     }
@@ -197,7 +196,7 @@ fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64)
 
 /// Returns whether the pool may be unable to serve `quantity`: it has too few units, or a waitlist,
 /// which is served first.
-fn is_short<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
+fn is_short(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
     let pool = draft.get::<Pool>(pool);
     pool.is_some_and(|pool| pool.balances.available < quantity || pool.waiting > 0)
 }
@@ -208,10 +207,10 @@ fn is_due(due_at: Option<Millis>, now: Millis) -> bool {
 
 /// Returns whether this log entry's limit on changes leaves room for another step of background
 /// work, such as running a timer.
-pub(crate) fn has_room<V: View>(draft: &Draft<'_, V>) -> bool {
+pub(crate) fn has_room(draft: &Draft<'_>) -> bool {
     fits(draft, BACKGROUND_CHANGES_MAX)
 }
 
-fn fits<V: View>(draft: &Draft<'_, V>, changes_max: usize) -> bool {
+fn fits(draft: &Draft<'_>, changes_max: usize) -> bool {
     draft.changes().saturating_add(STEP_CHANGES_MAX) <= changes_max
 }

@@ -4,30 +4,69 @@
 //! on a read error, storage discards the decision and stops the node, because a fault on one node's
 //! disk must never become a replicated outcome.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use crate::cluster::row::FeatureLevel;
 use crate::journal::row::Retention;
-use crate::kernel::row::{Due, Index};
+use crate::kernel::key::Key;
+use crate::kernel::row::{Due, Index, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
-use crate::registry::Declared;
+use crate::registry::{AnyRow, Declared};
 use crate::settings::row::Settings;
 use crate::shop::row::Shop;
 
-/// Reads of the rows as the last applied log entry left them.
+/// Receives the keys of an index scan. It returns `false` for a key that it cannot decode, which
+/// the source must treat as damage.
+pub type KeySink<'a> = &'a mut dyn FnMut(&Key) -> bool;
+
+/// Untyped reads of the rows as the last applied log entry left them. [`View`] adds the types.
+///
+/// Rules take a `&dyn RowSource` instead of a type parameter, so that they are compiled once, and
+/// not again in each crate that calls them.
+pub trait RowSource {
+    /// Reads the row of `table` with this key, if there is one.
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow>;
+
+    /// Passes up to `limit` keys of `index` that lie in `range` to `sink`, in ascending order.
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    );
+
+    /// Returns up to `limit` rows of `table` in key order, starting at the key `first`.
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow>;
+}
+
+impl<S: RowSource + ?Sized> View for S {}
+
+/// Typed reads, which every [`RowSource`] has.
 ///
 /// Lists come in key order and stop at `limit`, so the work of a decision is bounded.
-pub trait View {
+pub trait View: RowSource {
     /// Reads the row of type `R` with this key, if there is one.
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>>;
+    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
+        R::from_any(&self.any_row(R::TABLE, &Key::of(&key))?).cloned()
+    }
 
     /// Returns up to `limit` keys of the index `I` in ascending order, from `first` to `last`
     /// inclusive.
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key>;
+    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
+        let mut keys = Vec::new();
+        let mut sink = |key: &Key| key.decode().map(|key| keys.push(key)).is_some();
+        self.index_keys(I::TABLE, Key::of(&first)..=Key::of(&last), limit, &mut sink);
+        keys
+    }
 
     /// Returns up to `limit` rows of type `R` in key order, starting at the key `first`.
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>>;
+    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
+        let rows = self.any_rows(R::TABLE, Key::of(&first), limit);
+        rows.iter().filter_map(R::from_any).cloned().collect()
+    }
 
     /// Returns when the earliest timer of any row is due, or `None` if no timer is set.
     fn next_due(&self) -> Option<Millis> {

@@ -84,7 +84,7 @@ impl Response {
         if self.status >= 300 {
             return Err(self.label);
         }
-        serde_json::from_value(self.body).map_err(|error| format!("unexpected response ({error})"))
+        T::deserialize(&self.body).map_err(|error| format!("unexpected response ({error})"))
     }
 
     /// Checks whether a retry is pointless: the response is neither a server error nor a rate

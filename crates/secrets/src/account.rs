@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use firstcome_domain::View;
 use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::user::{Account, User, by_email};
 use firstcome_domain::value::{EmailIndex, Language, Sealed};
+use firstcome_domain::{RowSource, View as _};
 use hmac::Mac as _;
 use serde::{Deserialize, Serialize};
 
@@ -45,7 +45,7 @@ pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
 
 /// Returns the user with this e-mail address. All hashes are looked up in one view, because a key
 /// rotation may be moving the account from one hash to another.
-pub fn find(rows: &impl View, own: &ClusterKeys, email: &EmailAddress) -> Option<Arc<User>> {
+pub fn find(rows: &dyn RowSource, own: &ClusterKeys, email: &EmailAddress) -> Option<Arc<User>> {
     let mut indexes = email_indexes(own, email);
     let id = indexes.find_map(|(_, index)| by_email(rows, index))?;
     rows.get::<User>(id)

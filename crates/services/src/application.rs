@@ -1,12 +1,9 @@
 //! The application hooks that Raft calls: what is refused early, and what the leader does by itself.
 
-use std::collections::BTreeSet;
-
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
 };
-use firstcome_domain::draw::report::preview;
 use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
 use firstcome_domain::kernel::version::{Level, RELEASE};
@@ -15,7 +12,7 @@ use firstcome_domain::restore::Restored;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, Outcome, Role, SaleId, Stamp, UserId, View as _, expiry,
+    Action, Actor, Command, Done, Millis, Outcome, Role, UserId, View as _, expiry,
 };
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
@@ -29,16 +26,6 @@ const TICK: Command = Command::by_node(Action::Tick(Tick));
 /// Returns whether the cluster has an admin who has an account, and is neither blocked nor erased.
 pub fn has_admin(rows: &ReadView) -> bool {
     !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
-}
-
-/// Returns the staff interventions in draws that a command would cause, as pairs of sale and kind.
-/// This wraps [`preview::interventions`], so that its copy of all rules is compiled in this crate.
-pub fn interventions(
-    rows: &ReadView,
-    command: &Command,
-    stamp: Stamp,
-) -> BTreeSet<(SaleId, &'static str)> {
-    preview::interventions(rows, command, stamp)
 }
 
 impl Application for Shop {

@@ -31,7 +31,7 @@ fn decide(command: &Command, mut memory: Memory) {
     for now in [0, 1_000, 90_000_000] {
         let step = memory.step(command, Millis::new(now));
         let bytes = codec::encode_at(&step.outcome, Level::KNOWN);
-        let outcome = codec::decode_versioned(&bytes, "an outcome");
+        let outcome = codec::decode_outcome(&bytes);
         assert_eq!(outcome, Ok(step.outcome), "an outcome changes on its way");
         let Ok(broken) = check(&memory);
         assert!(broken.is_empty(), "{broken:?} after {command:?}");

@@ -3,9 +3,9 @@
 
 use std::sync::{Arc, OnceLock};
 
-use firstcome_domain::View;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::Keyring;
+use firstcome_domain::{RowSource, View as _};
 use firstcome_storage::cipher::{Cipher, Encryption};
 
 /// Holds the keys.
@@ -29,7 +29,7 @@ impl CipherSlot {
     /// files, or before `rows` has a keyring, which is the first thing a shop stores.
     pub(crate) fn encryption(
         &self,
-        rows: &impl View,
+        rows: &dyn RowSource,
         level: Level,
     ) -> Result<Option<Encryption>, NoKeysYet> {
         let keyring = rows.get::<Keyring>(()).filter(|_| level >= Level::SECOND);

@@ -34,7 +34,7 @@ pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
 fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let state = &core.state;
     // Reads the key versions before and after the snapshot, because a rotation may be in progress.
-    let keys_before = state.read(versions_in_use)?;
+    let keys_before = state.read(|rows| versions_in_use(rows))?;
     // Checkpoints first: soon after a start, a snapshot alone is as old as the last checkpoint.
     let rows = state.checkpoint().and_then(|_| state.snapshot())?;
     let (listed, keys_after, encryption) = state.read(|rows| {

@@ -8,6 +8,7 @@ use firstcome_domain::kernel::row::{IndexDef, IndexKind, TableId};
 use firstcome_domain::registry::{INDEXES, TABLES, TableDef};
 
 use crate::db::file::Definition;
+use crate::error::Error;
 
 /// One table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -96,6 +97,21 @@ pub(crate) fn position(id: TableId) -> Option<usize> {
 /// A table by its number; `None` if this release has no such table.
 pub(crate) fn find(id: TableId) -> Option<Table> {
     ALL.get(position(id)?).copied()
+}
+
+/// Returns a table by a number that the registry declares. Any other number is a bug.
+pub(crate) fn require(id: TableId) -> Result<Table, Error> {
+    find(id).ok_or_else(|| unknown(id))
+}
+
+/// Returns the error for code that names a table which the registry does not declare.
+pub(crate) fn unknown(id: TableId) -> Error {
+    Error::Invariant(format!("there is no table {}", id.0))
+}
+
+/// Checks whether a table's rows are kept decoded, because nearly every decision reads them.
+pub(crate) fn is_hot(id: TableId) -> bool {
+    position(id).and_then(|at| TABLES.get(at)).is_some_and(|table| table.is_hot)
 }
 
 /// Checks whether a table's rows are stored as blobs, with only references in `state.redb`; see

@@ -6,7 +6,7 @@
 
 use firstcome_domain::address::Address;
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::row::Row;
+use firstcome_domain::kernel::row::{Row as _, TableId};
 use firstcome_domain::registry::AnyRow;
 use firstcome_domain::session::Session;
 use firstcome_domain::user::User;
@@ -24,9 +24,9 @@ const BYTES_MAX: usize = 256 * 1024 * 1024;
 pub(crate) struct BuyerCache(RwLock<Entries>);
 
 impl BuyerCache {
-    pub(super) fn get<R: Row>(&self, key: &Key) -> Option<CachedRow> {
-        match R::TABLE {
-            Session::TABLE | User::TABLE => self.0.read().get(&(R::TABLE, *key)),
+    pub(super) fn get(&self, table: TableId, key: &Key) -> Option<CachedRow> {
+        match table {
+            Session::TABLE | User::TABLE => self.0.read().get(&(table, *key)),
             Address::TABLE => {
                 let (owner, id): (UserId, AddressId) = key.decode()?;
                 let default = self.default_address(owner)?;

@@ -10,11 +10,12 @@
 //! Signed-in buyers have a part of their own, so that a crowd evicts no sale: see [`BuyerCache`].
 
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::row::{Row, TableId};
+use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
 
 use super::buyer_cache::BuyerCache;
 use super::cached_rows::{CachedRow, Entries};
+use crate::db::table;
 
 /// Memory for rows, estimated from their encoded length: room for far more sales than run at once.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -27,8 +28,12 @@ pub(crate) struct RowCache {
 }
 
 impl RowCache {
-    pub(crate) fn get<R: Row>(&self, key: &Key) -> Option<CachedRow> {
-        if R::HOT { self.hot.read().get(&(R::TABLE, *key)) } else { self.buyers.get::<R>(key) }
+    pub(crate) fn get(&self, table: TableId, key: &Key) -> Option<CachedRow> {
+        if table::is_hot(table) {
+            self.hot.read().get(&(table, *key))
+        } else {
+            self.buyers.get(table, key)
+        }
     }
 
     /// Caches a row. The absence of a row is cached only for single-row tables. Only apply calls

@@ -3,13 +3,13 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 use std::sync::Arc;
 
-use firstcome_domain::View;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Index, TableId};
-use firstcome_domain::registry::Declared;
+use firstcome_domain::registry::{AnyRow, Declared};
+use firstcome_domain::view::{KeySink, RowSource};
 use parking_lot::Mutex;
 
 use crate::codec;
@@ -41,23 +41,29 @@ impl RowReader<'_> {
     }
 
     pub(crate) fn decode<R: Declared>(&self, bytes: &[u8]) -> Result<Arc<R>, Error> {
-        let row = codec::decode_versioned::<R>(bytes, R::NAME);
-        row.map(Arc::new).map_err(|error| Error::undecodable(self.path(), error))
+        let row = self.decode_any(R::TABLE, bytes)?;
+        Ok(Arc::clone(R::from_any(&row).expect("a table has one kind of row")))
+    }
+
+    fn decode_any(&self, table: TableId, bytes: &[u8]) -> Result<AnyRow, Error> {
+        let row = codec::decode_row(table, bytes).ok_or_else(|| table::unknown(table))?;
+        row.map_err(|error| Error::undecodable(self.path(), error))
     }
 
     /// Reads a row from the layers, in the form that the cache keeps, as valid since revision
     /// `since`.
-    pub(crate) fn load<R: Declared>(
+    pub(crate) fn load(
         &self,
+        table: TableId,
         key: &Key,
         since: u64,
         scratch: &mut Vec<u8>,
     ) -> Result<CachedRow, Error> {
-        let Some(found) = self.get(R::TABLE, key)? else {
+        let Some(found) = self.get(table, key)? else {
             return Ok(CachedRow { since, ..CachedRow::default() });
         };
-        let hash = row_hash(scratch, R::TABLE, key.as_slice(), found.bytes());
-        let row = Some(R::into_any(self.decode(found.bytes())?));
+        let hash = row_hash(scratch, table, key.as_slice(), found.bytes());
+        let row = Some(self.decode_any(table, found.bytes())?);
         Ok(CachedRow { row, hash, since, bytes: found.bytes().len() })
     }
 
@@ -83,47 +89,56 @@ impl RowReader<'_> {
         direction: Direction,
         limit: usize,
     ) -> Result<Vec<I::Key>, Error> {
-        let table = table::find(I::TABLE).ok_or_else(|| self.damaged(I::NAME))?;
-        let damaged = || self.damaged(I::NAME);
+        let mut keys = Vec::new();
+        let mut sink = |key: &Key| key.decode().map(|key| keys.push(key)).is_some();
+        self.each_key(I::TABLE, (low, high), direction, limit, &mut sink)?;
+        Ok(keys)
+    }
+
+    /// Passes up to `limit` keys of an index between two bounds to `sink`, in the given direction.
+    fn each_key(
+        &self,
+        index: TableId,
+        (low, high): (Bound<Key>, Bound<Key>),
+        direction: Direction,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) -> Result<(), Error> {
+        let table = table::require(index)?;
+        let mut pass = |key: &Key| if sink(key) { Ok(()) } else { Err(self.damaged(table.name)) };
         if !table.is_stored() && self.revision == NEWEST && direction == Direction::Ascending {
             // Apply itself reads, so no key changes meanwhile, and the lock keeps nobody waiting.
             let live = self.layers.live.read();
-            let keys = live.ascending(I::TABLE, &low, &high).take(limit);
-            return keys.map(|key| key.decode().ok_or_else(damaged)).collect();
+            return live.ascending(index, &low, &high).take(limit).try_for_each(|key| pass(&key));
         }
         if !table.is_stored() {
-            let mut cursor = IndexCursor::new(I::TABLE, (low, high), direction, self.revision);
+            let mut cursor = IndexCursor::new(index, (low, high), direction, self.revision);
             let mut keys = Vec::new();
             while keys.len() < limit && !cursor.has_ended() {
                 cursor.step(&self.layers.live, limit - keys.len(), &mut keys);
             }
-            keys.truncate(limit);
-            return keys.iter().map(|key| key.decode().ok_or_else(damaged)).collect();
+            return keys.iter().take(limit).try_for_each(pass);
         }
-        let mut keys = Vec::new();
         if limit == 0 {
-            return Ok(keys);
+            return Ok(());
         }
         let mut scan = self.scan(table, low, high, direction)?;
-        while let Some((key, _)) = scan.next_row()? {
-            keys.push(key.decode::<I::Key>().ok_or_else(|| self.damaged(I::NAME))?);
-            if keys.len() >= limit {
-                break;
-            }
+        for _ in 0..limit {
+            let Some((key, _)) = scan.next_row()? else { break };
+            pass(&key)?;
         }
-        Ok(keys)
+        Ok(())
     }
 
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Result<Vec<Arc<R>>, Error> {
-        let table = table::find(R::TABLE).ok_or_else(|| self.damaged(R::NAME))?;
+    fn rows(&self, table: TableId, first: Key, limit: usize) -> Result<Vec<AnyRow>, Error> {
         let mut rows = Vec::new();
         if limit == 0 {
             return Ok(rows);
         }
-        let low = Bound::Included(Key::of(&first));
-        let mut scan = self.scan(table, low, Bound::Unbounded, Direction::Ascending)?;
+        let (low, high) = (Bound::Included(first), Bound::Unbounded);
+        let mut scan = self.scan(table::require(table)?, low, high, Direction::Ascending)?;
         while let Some((_, found)) = scan.next_row()? {
-            rows.push(self.decode(found.bytes())?);
+            rows.push(self.decode_any(table, found.bytes())?);
             if rows.len() >= limit {
                 break;
             }
@@ -193,33 +208,38 @@ impl<'a> ApplyView<'a> {
         result.map_err(|error| self.error.set(Some(self.error.take().unwrap_or(error)))).ok()
     }
 
-    fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
-        let see = |hash| self.seen.borrow_mut().push((R::TABLE, key, hash));
-        if let Some(cached) = self.rows.cache.get::<R>(&key) {
+    fn read(&self, table: TableId, key: &Key) -> Result<Option<AnyRow>, Error> {
+        let see = |hash| self.seen.borrow_mut().push((table, *key, hash));
+        if let Some(cached) = self.rows.cache.get(table, key) {
             see(cached.hash);
-            return Ok(cached.typed());
+            return Ok(cached.row);
         }
-        let loaded = self.rows.load::<R>(&key, self.applied, &mut self.scratch.borrow_mut())?;
-        let row = loaded.typed().inspect(|_| see(loaded.hash));
-        if R::HOT {
-            self.rows.cache.insert(R::TABLE, key, loaded);
+        let loaded = self.rows.load(table, key, self.applied, &mut self.scratch.borrow_mut())?;
+        if table::is_hot(table) {
+            self.rows.cache.insert(table, *key, loaded.clone());
         }
-        Ok(row)
+        Ok(loaded.row.inspect(|_| see(loaded.hash)))
     }
 }
 
-impl View for ApplyView<'_> {
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
-        self.ok(self.read(Key::of(&key))).flatten()
+impl RowSource for ApplyView<'_> {
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow> {
+        self.ok(self.read(table, key)).flatten()
     }
 
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
-        let (low, high) = (Bound::Included(Key::of(&first)), Bound::Included(Key::of(&last)));
-        self.ok(self.rows.keys::<I>(low, high, Direction::Ascending, limit)).unwrap_or_default()
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) {
+        let bounds = (Bound::Included(*range.start()), Bound::Included(*range.end()));
+        self.ok(self.rows.each_key(index, bounds, Direction::Ascending, limit, sink));
     }
 
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
-        self.ok(self.rows.rows(first, limit)).unwrap_or_default()
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow> {
+        self.ok(self.rows.rows(table, first, limit)).unwrap_or_default()
     }
 }
 
@@ -250,7 +270,7 @@ impl OpenViews {
     }
 }
 
-/// Rows at one revision, whatever is applied meanwhile. Implements [`View`].
+/// Rows at one revision, whatever is applied meanwhile. Implements [`RowSource`].
 pub struct ReadView {
     layers: Layers,
     cache: Arc<RowCache>,
@@ -295,14 +315,14 @@ impl ReadView {
             .ok()
     }
 
-    fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
+    fn read(&self, table: TableId, key: &Key) -> Result<Option<AnyRow>, Error> {
         let rows = self.rows();
-        if let Some(cached) = self.cache.get::<R>(&key)
+        if let Some(cached) = self.cache.get(table, key)
             && cached.since <= rows.revision
         {
-            return Ok(cached.typed());
+            return Ok(cached.row);
         }
-        rows.get(R::TABLE, &key)?.map(|found| rows.decode(found.bytes())).transpose()
+        rows.get(table, key)?.map(|found| rows.decode_any(table, found.bytes())).transpose()
     }
 }
 
@@ -312,18 +332,24 @@ impl Drop for ReadView {
     }
 }
 
-impl View for ReadView {
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
-        self.ok(self.read(Key::of(&key))).flatten()
+impl RowSource for ReadView {
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow> {
+        self.ok(self.read(table, key)).flatten()
     }
 
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
-        let (low, high) = (Bound::Included(Key::of(&first)), Bound::Included(Key::of(&last)));
-        self.ok(self.rows().keys::<I>(low, high, Direction::Ascending, limit)).unwrap_or_default()
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) {
+        let bounds = (Bound::Included(*range.start()), Bound::Included(*range.end()));
+        self.ok(self.rows().each_key(index, bounds, Direction::Ascending, limit, sink));
     }
 
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
-        self.ok(self.rows().rows(first, limit)).unwrap_or_default()
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow> {
+        self.ok(self.rows().rows(table, first, limit)).unwrap_or_default()
     }
 }
 

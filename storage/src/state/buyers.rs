@@ -42,7 +42,7 @@ impl BuyerChange {
         let has = |table, id: UserId| cache.has(&(table, Key::of(&id)));
         let keep_user = |id: UserId| {
             let key = Key::of(&id);
-            rows.load::<User>(&key, at, &mut Vec::new())
+            rows.load(User::TABLE, &key, at, &mut Vec::new())
                 .map(|row| cache.keep((User::TABLE, key), row))
         };
         let keep_address = |id: UserId| {
@@ -51,7 +51,10 @@ impl BuyerChange {
         match self {
             Self::SignedIn(id, user) => {
                 let key = Key::of(&id);
-                cache.keep((Session::TABLE, key), rows.load::<Session>(&key, at, &mut Vec::new())?);
+                cache.keep(
+                    (Session::TABLE, key),
+                    rows.load(Session::TABLE, &key, at, &mut Vec::new())?,
+                );
                 keep_user(user)?;
                 keep_address(user)?;
             }

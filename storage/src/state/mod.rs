@@ -112,7 +112,7 @@ pub struct Decided {
 impl Decided {
     /// Decodes the command's outcome. Fails if it is malformed, or in a newer release's format.
     pub fn outcome(&self) -> Result<Outcome, codec::DecodeError> {
-        codec::decode_versioned(&self.outcome.0, "an outcome")
+        codec::decode_outcome(&self.outcome.0)
     }
 }
 

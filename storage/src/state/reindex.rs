@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexRow, LiveRows, TableId};
-use firstcome_domain::registry::{Declared, KindVisitor, TABLES, TableDef, index_rows, visit_kind};
+use firstcome_domain::registry::{Declared, RowVisitor, TABLES, TableDef};
 use redb::TableHandle as _;
 
 use crate::codec::{self, RELEASE};
@@ -34,15 +34,7 @@ pub(crate) fn of_row(
     table: TableId,
     bytes: &[u8],
 ) -> Option<Result<Vec<IndexRow>, codec::DecodeError>> {
-    struct Visit<'a>(&'a [u8]);
-    impl KindVisitor for Visit<'_> {
-        type Output = Result<Vec<IndexRow>, codec::DecodeError>;
-
-        fn kind<R: Declared>(self) -> Self::Output {
-            codec::decode_versioned::<R>(self.0, R::NAME).map(|row| index_rows(&row))
-        }
-    }
-    visit_kind(table, Visit(bytes))
+    Some(codec::decode_row(table, bytes)?.map(|row| row.index_rows()))
 }
 
 /// Fills the in-memory indexes, except `without`, from the rows of a file. `meta` says which stored
@@ -64,18 +56,25 @@ pub(crate) fn fill_live(
     for TableDef { table, live: rows, .. } in TABLES {
         match *rows {
             LiveRows::None => {}
-            LiveRows::All => each_index_row(layers, find(*table)?, Bound::Unbounded, &mut fill)?,
+            LiveRows::All => {
+                each_index_row(layers, table::require(*table)?, Bound::Unbounded, &mut fill)?;
+            }
             LiveRows::From(mark) => {
                 let low = live_from_key(layers, mark)?.map_or(Bound::Unbounded, Bound::Included);
-                each_index_row(layers, find(*table)?, low, &mut fill)?;
+                each_index_row(layers, table::require(*table)?, low, &mut fill)?;
             }
             // An earlier release wrote the file, and it is only being inspected.
             LiveRows::Listed(indexes) if !indexes.iter().all(|it| meta.indexes.contains(&it.0)) => {
-                each_index_row(layers, find(*table)?, Bound::Unbounded, &mut fill)?;
+                each_index_row(layers, table::require(*table)?, Bound::Unbounded, &mut fill)?;
             }
             LiveRows::Listed(indexes) => {
                 for index in indexes {
-                    each_listed(layers, find(*table)?, find(*index)?, &mut fill)?;
+                    each_listed(
+                        layers,
+                        table::require(*table)?,
+                        table::require(*index)?,
+                        &mut fill,
+                    )?;
                 }
             }
         }
@@ -83,24 +82,21 @@ pub(crate) fn fill_live(
     Ok(())
 }
 
-fn find(id: TableId) -> Result<Table, Error> {
-    table::find(id).ok_or_else(|| Error::Invariant(format!("there is no table {}", id.0)))
-}
-
 /// Reads the key from which a rebuild of in-memory indexes must scan, which the single row of
 /// `table` records. Returns `None` without that row, and all rows must then be scanned.
 fn live_from_key(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
-    struct Visit<'a>(&'a [u8]);
-    impl KindVisitor for Visit<'_> {
-        type Output = Result<Option<Key>, codec::DecodeError>;
+    struct LiveFrom;
+    impl RowVisitor for LiveFrom {
+        type Output = Option<Key>;
 
-        fn kind<R: Declared>(self) -> Self::Output {
-            codec::decode_versioned::<R>(self.0, R::NAME).map(|row| row.live_from())
+        fn row<R: Declared>(self, row: &R) -> Option<Key> {
+            row.live_from()
         }
     }
     let Some(found) = layers.get(table, &Key::EMPTY, NEWEST)? else { return Ok(None) };
-    let mark = visit_kind(table, Visit(found.bytes())).unwrap_or(Ok(None));
-    mark.map_err(|error| Error::undecodable(layers.base.path(), error))
+    let mark = codec::decode_row(table, found.bytes()).transpose();
+    let mark = mark.map_err(|error| Error::undecodable(layers.base.path(), error))?;
+    Ok(mark.and_then(|row| row.visit(LiveFrom)))
 }
 
 /// Whether a file has the indexes that this release keeps, and no others.

@@ -25,7 +25,6 @@ use crate::db::open_file::OpenFile;
 use bytes::{BufMut, Bytes};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
-use firstcome_domain::registry::{Declared, KindVisitor, visit_kind};
 use redb::{Database, ReadTransaction, ReadableDatabase, TableError, WriteTransaction};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
@@ -261,15 +260,7 @@ fn take_record<'a>(rest: &mut &'a [u8]) -> Option<Record<'a>> {
 
 /// The key of an encoded row; `None` if this release has no such table.
 fn row_key(table: TableId, bytes: &[u8]) -> Option<Result<Key, DecodeError>> {
-    struct Visit<'a>(&'a [u8]);
-    impl KindVisitor for Visit<'_> {
-        type Output = Result<Key, DecodeError>;
-
-        fn kind<R: Declared>(self) -> Self::Output {
-            codec::decode_versioned::<R>(self.0, R::NAME).map(|row| Key::of(&row.key()))
-        }
-    }
-    visit_kind(table, Visit(bytes))
+    Some(codec::decode_row(table, bytes)?.map(|row| row.key()))
 }
 
 impl SnapshotWriter {

@@ -82,17 +82,6 @@ impl RowVisitor for Encode<'_> {
     }
 }
 
-/// Whether a kind of row is kept decoded.
-struct IsHot;
-
-impl RowVisitor for IsHot {
-    type Output = bool;
-
-    fn row<R: Declared>(self, _: &R) -> bool {
-        R::HOT
-    }
-}
-
 impl Applier {
     pub(crate) fn new(layers: Layers, meta: StateMeta) -> Self {
         let mut applier = Self {
@@ -169,7 +158,7 @@ impl Applier {
                 (Some(_), None) => *count = count.saturating_sub(1),
                 (Some(_), Some(_)) | (None, None) => {}
             }
-            let is_hot = after.as_ref().or(before.as_ref()).is_some_and(|row| row.visit(IsHot));
+            let is_hot = table::is_hot(table);
             let old = before.as_ref().map(AnyRow::index_rows).unwrap_or_default();
             let new = after.as_ref().map(AnyRow::index_rows).unwrap_or_default();
             for index in old.iter().filter(|row| !new.contains(row)) {

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use firstcome_domain::change::Change;
@@ -16,7 +17,7 @@ use firstcome_domain::invariant::Rows;
 use firstcome_domain::journal::receipt::OutcomeBytes;
 use firstcome_domain::journal::{Journal, LedgerRow};
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::row::{Index, TableId};
+use firstcome_domain::kernel::row::TableId;
 use firstcome_domain::order::Order;
 use firstcome_domain::outcome::Outcome;
 use firstcome_domain::product::Product;
@@ -25,7 +26,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::{Pool, PoolId, Usage};
 use firstcome_domain::value::{Millis, Revision, Stamp};
-use firstcome_domain::view::View;
+use firstcome_domain::view::{KeySink, RowSource, View};
 
 /// All rows of the state.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -198,21 +199,27 @@ pub trait Lookups: View {
 
 impl<V: View> Lookups for V {}
 
-impl View for Memory {
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
-        self.rows.get(&(R::TABLE, Key::of(&key))).and_then(R::from_any).cloned()
+impl RowSource for Memory {
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow> {
+        self.rows.get(&(table, *key)).cloned()
     }
 
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
-        let (first, last) = (Key::of(&first), Key::of(&last));
-        let keys = self.indexes.range((I::TABLE, first)..=(I::TABLE, last)).take(limit);
-        keys.map(|(_, key)| key.decode::<I::Key>().expect("indexes hold keys")).collect()
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) {
+        let keys = self.indexes.range((index, *range.start())..=(index, *range.end()));
+        for (_, key) in keys.take(limit) {
+            assert!(sink(key), "{key:?} is not a key of {index:?}");
+        }
     }
 
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
-        let rows = self.rows.range((R::TABLE, Key::of(&first))..);
-        let rows = rows.take_while(|((table, _), _)| *table == R::TABLE).take(limit);
-        rows.filter_map(|(_, row)| R::from_any(row)).cloned().collect()
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow> {
+        let rows = self.rows.range((table, first)..).take_while(|((of, _), _)| *of == table);
+        rows.take(limit).map(|(_, row)| row.clone()).collect()
     }
 }
 

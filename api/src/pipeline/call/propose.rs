@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::operation::INTERVENTIONS;
+use firstcome_domain::draw::report::preview::interventions;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::user::User;
 use firstcome_domain::{
@@ -12,7 +13,6 @@ use firstcome_domain::{
 };
 use firstcome_domain::{Revision, Stamp};
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
-use firstcome_services::application::interventions;
 
 use super::Call;
 use crate::openapi::spec::KeyRule;

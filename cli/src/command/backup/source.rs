@@ -116,7 +116,7 @@ impl Source {
     /// that encrypts the backup.
     pub(super) fn fit_of(&self, restore: &Restore) -> anyhow::Result<Fit> {
         let mut needed: Vec<_> =
-            restore.read(versions_in_use)?.into_iter().map(KeyVersion::from).collect();
+            restore.read(|rows| versions_in_use(rows))?.into_iter().map(KeyVersion::from).collect();
         // The rows may have retired the version that encrypts the backup, but a restore starts with it.
         let of_head = self.head.keys.iter().flatten();
         needed.extend(of_head.filter(|it| Some(it.version) == self.head.encrypted_with).cloned());

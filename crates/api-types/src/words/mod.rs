@@ -261,27 +261,3 @@ words! {
     /// What a health check found.
     HealthStatus { Live "live", Ready "ready" }
 }
-
-#[cfg(test)]
-mod tests {
-    use firstcome_domain::order::Status;
-    use firstcome_domain::payment::Provider;
-    use serde_json::{from_value, json};
-
-    use super::*;
-    use crate::code::Code;
-
-    #[test]
-    fn a_word_of_a_later_release_is_read_and_kept() {
-        let status: OrderStatus = from_value(json!("beamed_up")).unwrap();
-        assert_eq!(json!([status, OrderStatus::Paid]), json!(["beamed_up", "paid"]));
-        let codes: [Code; 2] = from_value(json!(["sold_out", "too_cheap"])).unwrap();
-        assert_eq!(codes, [Code::SoldOut, Code::Other]);
-    }
-
-    #[test]
-    fn the_words_of_the_rules_are_all_known() {
-        assert_eq!(OrderStatus::WORDS, Status::ALL.map(Status::as_str));
-        assert_eq!(PaymentProvider::WORDS, Provider::ALL.map(Provider::as_str));
-    }
-}

@@ -13,7 +13,6 @@ use crate::rule::Rule;
 use crate::sale::row::Sale;
 use crate::sale::rules::require_not_over;
 use crate::sale::variant::require_whole;
-use crate::view::View;
 
 impl AccessCodesAdd {
     /// Validates the number of codes in a new batch and the uses per code. Returns the invalid
@@ -30,7 +29,7 @@ impl Rule for AccessCodesAdd {
         Needs::Staff(Permission::SalesWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self { sale, batch, uses, .. } = *self;
         Self::check(self.hashes.len(), uses).refuse()?;
         let row = draft.get::<Sale>(sale).ok_or(Refusal::NotFound(Kind::Sale))?;
@@ -54,7 +53,7 @@ impl Rule for AccessCodesRevoke {
         Needs::Staff(Permission::SalesWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::check().range("/codes", self.hashes.len(), 1..=CODES_MAX).refuse()?;
         let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&sale)?;

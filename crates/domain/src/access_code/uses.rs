@@ -7,13 +7,12 @@ use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
-use crate::view::View;
 
 /// Validates the hash of the access code that the buyer presented (`shown`), and returns it without
 /// taking a use. Returns `None` if the sale needs no code. Refuses with `access_code_invalid`
 /// unless the code belongs to this sale and has a use left.
-pub(crate) fn require<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require(
+    draft: &mut Draft<'_>,
     sale: &Sale,
     customer: UserId,
     shown: Option<Digest>,
@@ -31,10 +30,7 @@ pub(crate) fn require<V: View>(
 }
 
 /// Refuses with `access_code_invalid` if an order's code has since been used up.
-pub(crate) fn require_left<V: View>(
-    draft: &mut Draft<'_, V>,
-    hash: Option<Digest>,
-) -> Result<(), Refusal> {
+pub(crate) fn require_left(draft: &mut Draft<'_>, hash: Option<Digest>) -> Result<(), Refusal> {
     let code = hash.and_then(|hash| draft.get::<AccessCode>(hash));
     if code.is_none_or(|code| code.used < code.uses) {
         Ok(())
@@ -45,7 +41,7 @@ pub(crate) fn require_left<V: View>(
 
 /// Adds `change` to the use count of the access code with this hash, if there is one: 1 takes a
 /// use, and -1 gives one back.
-pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, change: i32) {
+pub(crate) fn count(draft: &mut Draft<'_>, hash: Option<Digest>, change: i32) {
     if let Some(code) = hash.and_then(|hash| draft.get::<AccessCode>(hash)) {
         draft.put(AccessCode { used: code.used.saturating_add_signed(change), ..*code });
     }
@@ -54,8 +50,8 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, cha
 /// Reserves a use of an access code for a customer who leaves a draw (`change` is 1), or ends that
 /// reservation when they enter again (-1). Does nothing without a code, or once the sale has opened
 /// or closed.
-pub(crate) fn keep<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn keep(
+    draft: &mut Draft<'_>,
     sale: &Sale,
     customer: UserId,
     hash: Option<Digest>,
@@ -71,11 +67,11 @@ pub(crate) fn keep<V: View>(
     }
 }
 
-fn keeps_uses<V: View>(draft: &Draft<'_, V>, sale: &Sale) -> bool {
+fn keeps_uses(draft: &Draft<'_>, sale: &Sale) -> bool {
     draft.now() < sale.opens_at && !sale.closed && draft.has(Feature::KeptCodeUses)
 }
 
-fn kept<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, holder: Digest) -> u32 {
+fn kept(draft: &mut Draft<'_>, sale: &Sale, holder: Digest) -> u32 {
     let row = keeps_uses(draft, sale).then(|| draft.get::<KeptUse>((sale.whole(), holder)));
     row.flatten().map_or(0, |row| row.uses)
 }

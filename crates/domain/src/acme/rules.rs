@@ -11,7 +11,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::shop_name::row::ShopNames;
-use crate::view::View;
 
 /// The wait after a first failure. Let's Encrypt allows five failed validations an hour.
 const RETRY_MS: i64 = 15 * 60_000;
@@ -29,7 +28,7 @@ impl Rule for AcmeReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (now, mut row) = (draft.now(), stored(draft));
         match self {
             Self::Registered(account) => {
@@ -83,7 +82,7 @@ impl Rule for CertificateRenew {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let row = Acme { next_at: draft.now(), is_paused: false, ..stored(draft) };
         draft.put(row);
         if let Some(mut names) = draft.get::<ShopNames>(()).as_deref().cloned() {
@@ -97,7 +96,7 @@ impl Rule for CertificateRenew {
 }
 
 /// Returns a copy of the ACME row, or the default if none is stored.
-fn stored<V: View>(draft: &mut Draft<'_, V>) -> Acme {
+fn stored(draft: &mut Draft<'_>) -> Acme {
     draft.get::<Acme>(()).as_deref().cloned().unwrap_or_default()
 }
 

@@ -9,7 +9,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 use crate::waitlist::row::WaitlistEntry;
 
 impl Rule for CountriesFill {
@@ -21,7 +20,7 @@ impl Rule for CountriesFill {
 
     /// Stores the countries of saved addresses and waitlist entries. Skips rows that have changed
     /// since the leader decrypted them.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let most = self.addresses.len().max(self.entries.len());
         field::require(most <= Self::ROWS_MAX, "", "too_long")?;
         for &(key, version, country) in &self.addresses {

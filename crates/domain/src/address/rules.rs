@@ -14,7 +14,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::Rule;
-use crate::view::View;
+use crate::view::View as _;
 use crate::waitlist::queue as waitlist;
 
 impl Rule for AddressAdd {
@@ -30,7 +30,7 @@ impl Rule for AddressAdd {
         Some(&self.body)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         add(draft, user(actor)?, self)
     }
 }
@@ -48,7 +48,7 @@ impl Rule for AddressUpdate {
         Some(&self.body)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         update(draft, user(actor)?, self)
     }
 }
@@ -58,14 +58,14 @@ impl Rule for AddressRemove {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         remove(draft, user(actor)?, *self)
     }
 }
 
 /// Saves an address. A customer's first one becomes the default.
-pub(crate) fn add<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn add(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &AddressAdd,
 ) -> Result<Done, Refusal> {
@@ -89,8 +89,8 @@ pub(crate) fn add<V: View>(
 }
 
 /// Replaces an address's content, and optionally makes it the default.
-fn update<V: View>(
-    draft: &mut Draft<'_, V>,
+fn update(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &AddressUpdate,
 ) -> Result<Done, Refusal> {
@@ -108,8 +108,8 @@ fn update<V: View>(
 
 /// Removes an address. If it was the default, the oldest remaining address becomes the default.
 /// Waitlist entries that refer to the removed address keep a copy of it.
-fn remove<V: View>(
-    draft: &mut Draft<'_, V>,
+fn remove(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: AddressRemove,
 ) -> Result<Done, Refusal> {
@@ -124,7 +124,7 @@ fn remove<V: View>(
 }
 
 /// Removes every address of a customer.
-pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn clear(draft: &mut Draft<'_>, customer: UserId) {
     for id in own(draft, customer) {
         draft.delete::<Address>((customer, id));
     }
@@ -136,8 +136,8 @@ fn require_fits(body: &Sealed) -> Result<(), Refusal> {
 
 /// Loads one of the customer's saved addresses. Refuses if they have none with this id, or if
 /// `if_version` is given and differs from its version.
-fn load<V: View>(
-    draft: &mut Draft<'_, V>,
+fn load(
+    draft: &mut Draft<'_>,
     customer: UserId,
     id: AddressId,
     if_version: Option<u64>,
@@ -148,7 +148,7 @@ fn load<V: View>(
 }
 
 /// Sets or clears an address's default flag. Writes nothing if the flag is unchanged.
-fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default: bool) {
+fn mark(draft: &mut Draft<'_>, key: (UserId, AddressId), is_default: bool) {
     if let Some(address) = draft.get::<Address>(key)
         && address.is_default != is_default
     {
@@ -158,7 +158,7 @@ fn mark<V: View>(draft: &mut Draft<'_, V>, key: (UserId, AddressId), is_default:
 
 /// Returns the ids of the customer's saved addresses, oldest first, as of before this decision.
 /// Timers never change addresses, so the list is current when a command starts.
-fn own<V: View>(draft: &Draft<'_, V>, customer: UserId) -> Vec<AddressId> {
+fn own(draft: &Draft<'_>, customer: UserId) -> Vec<AddressId> {
     let first = (customer, REVISIONS.0, AddressId::new(0));
     let last = (customer, REVISIONS.1, AddressId::new(u128::MAX));
     let keys = draft.base().scan::<AddressesByCustomer>(first, last, ADDRESSES_MAX);

@@ -13,7 +13,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::find::active_admins;
-use crate::view::View;
 
 /// The most entries in the row. That is more than all alarms on seven nodes.
 const ENTRIES_MAX: usize = 256;
@@ -25,7 +24,7 @@ impl Rule for AlarmReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut row = draft.get::<AlarmMails>(()).as_deref().cloned().unwrap_or_default();
         let notice = match self {
             Self::Raised(text) => {

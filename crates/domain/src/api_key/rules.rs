@@ -12,7 +12,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::row::User;
-use crate::view::View;
+use crate::view::View as _;
 
 /// The longest life: 365 days.
 pub const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
@@ -24,7 +24,7 @@ impl Rule for ApiKeyCreate {
         Needs::Staff(Permission::ApiKeysManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         create(draft, self)
     }
 }
@@ -34,14 +34,14 @@ impl Rule for ApiKeyRevoke {
         Needs::Staff(Permission::ApiKeysManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let key = draft.get::<ApiKey>(self.id).ok_or(Refusal::NotFound(Kind::ApiKey))?;
         draft.delete::<ApiKey>(self.id);
         Ok(Done::ApiKey(key))
     }
 }
 
-fn create<V: View>(draft: &mut Draft<'_, V>, command: &ApiKeyCreate) -> Result<Done, Refusal> {
+fn create(draft: &mut Draft<'_>, command: &ApiKeyCreate) -> Result<Done, Refusal> {
     field::require(is_text(&command.name, NAME_CHARS_MAX, false), "/name", "invalid")?;
     field::require((1..=LIFE_MAX_MS).contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;
     field::require(command.networks.len() <= NETWORKS_MAX, "/networks", "too_many")?;

@@ -19,7 +19,6 @@ use crate::permission::{Needs, is_staff};
 use crate::rule::Rule;
 use crate::settings::row::SettingsExtra;
 use crate::user::row::User;
-use crate::view::View;
 
 impl Rule for OrderReveal {
     fn needs(&self) -> Needs {
@@ -30,7 +29,7 @@ impl Rule for OrderReveal {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         if draft.get::<ArchivedOrder>(self.id).is_some() {
             return Ok(Done::Noted(self.id.to_string()));
@@ -51,7 +50,7 @@ impl Rule for OrdersReveal {
         self.reason.as_ref()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::check().range("/order_ids", self.ids.len(), 1..=100).refuse()?;
         let is_shown = draft.get::<SettingsExtra>(()).is_some_and(|it| it.show_customers);
         self.reason
@@ -68,7 +67,7 @@ impl Rule for OrdersSearch {
         Needs::Staff(Permission::PiiReveal)
     }
 
-    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, _: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::check().range("/found", self.found.len(), 0..=100).refuse()?;
         Ok(Done::Noted(self.found.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")))
     }
@@ -83,7 +82,7 @@ impl Rule for UserReveal {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         draft.get::<User>(self.id).ok_or(Refusal::NotFound(Kind::User))?;
         Ok(Done::User(self.id))
@@ -99,7 +98,7 @@ impl Rule for AddressExport {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         field::text("/orders", &self.orders, FILTERS_CHARS_MAX)?;
         if let Some(scope) = &self.extra.labels {
@@ -118,7 +117,7 @@ impl Rule for ClusterChange {
         }
     }
 
-    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, _: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         Ok(Done::Noted(match &self.request {
             ClusterRequest::AddMember { name } => {
                 field::text("/name", name, MEMBER_NAME_CHARS_MAX)?;
@@ -158,8 +157,8 @@ pub(crate) fn require_reason(reason: &Sealed) -> Result<(), Refusal> {
 /// Appends an entry to the audit log for a staff command, a change of cluster membership, or a
 /// change of a second factor. Does nothing for other commands: customers' own actions appear in the
 /// events instead.
-pub(crate) fn record<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn record(
+    draft: &mut Draft<'_>,
     actor: Actor,
     action: &str,
     reason: Option<&Sealed>,

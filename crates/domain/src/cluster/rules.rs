@@ -19,7 +19,6 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::settings::row::Settings;
 use crate::settings::row::SettingsExtra;
-use crate::view::View;
 
 /// Names of releases are short.
 const RELEASE_CHARS_MAX: usize = 64;
@@ -29,7 +28,7 @@ impl Rule for FeatureLevelRaise {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let next = draft.level().0.saturating_add(1);
         field::require(self.to == next, "/to", "out_of_range")?;
         field::text("/release", &self.release, RELEASE_CHARS_MAX)?;

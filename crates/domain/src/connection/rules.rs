@@ -14,7 +14,6 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::incident::Incidents;
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 impl Rule for ConnectionSet {
     fn since(&self) -> Level {
@@ -25,7 +24,7 @@ impl Rule for ConnectionSet {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::credentials(&self.sealed)?;
         let before = draft.get::<Connection>(self.service.number());
         let (row, since) = before.map(|it| (it.row, it.account_since)).unwrap_or_default();
@@ -46,7 +45,7 @@ impl Rule for ConnectionRemove {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let key = self.service.number();
         draft.get::<Connection>(key).ok_or(Refusal::NotFound(Kind::Connection))?;
         draft.delete::<Connection>(key);
@@ -57,7 +56,7 @@ impl Rule for ConnectionRemove {
 /// Finishes a change of a service's connection settings, and mails the active admins who are not in
 /// `told`. For a payment provider, also deletes its recorded failures, which would keep it from
 /// being offered. Returns `Done::Noted` with the service's name.
-fn changed<V: View>(draft: &mut Draft<'_, V>, service: Service, told: &[UserId]) -> Done {
+fn changed(draft: &mut Draft<'_>, service: Service, told: &[UserId]) -> Done {
     if let Some(all) = draft.get::<Incidents>(()) {
         let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());
         draft.put(Incidents(others.cloned().collect()));

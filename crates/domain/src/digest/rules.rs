@@ -13,7 +13,6 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::settings::row::SettingsExtra;
 use crate::user::find::active_admins;
-use crate::view::View;
 
 impl Rule for DigestSend {
     const SINCE: Level = Feature::DailyMail.level();
@@ -22,7 +21,7 @@ impl Rule for DigestSend {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self(digest) = *self;
         let is_off = draft.get::<SettingsExtra>(()).is_some_and(|it| it.is_daily_mail_off);
         let is_new = draft.get::<Digest>(()).is_none_or(|last| last.morning < digest.morning);

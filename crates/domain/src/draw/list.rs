@@ -10,24 +10,24 @@ use crate::kernel::id::{SaleId, UserId, WaitlistEntryId};
 use crate::sale::row::Sale;
 use crate::seeded::draws as seeded;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 const NO_GAPS: &str = "W2: a draw has a leaf for each index";
 
 /// Returns the Merkle tree of a sale's draw.
-pub fn tree_of(view: &impl View, sale: SaleId) -> impl Tree {
+pub fn tree_of(view: &dyn RowSource, sale: SaleId) -> impl Tree {
     Leaves(move |index| view.get::<DrawLeaf>((sale, index)))
 }
 
 /// Returns the draw of a sale, if it has one.
-pub(crate) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<Arc<Draw>> {
+pub(crate) fn of(draft: &mut Draft<'_>, sale: &Sale) -> Option<Arc<Draw>> {
     sale.extra.admission.draw.as_ref().and_then(|_| draft.get::<Draw>(sale.id))
 }
 
 /// Enters a customer in a draw for the first time: appends their entry's leaf to the Merkle tree,
 /// counts it, and stores and returns their `Entrant` row.
-pub(crate) fn add<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn add(
+    draft: &mut Draft<'_>,
     draw: &Draw,
     customer: UserId,
     entry: WaitlistEntryId,
@@ -47,7 +47,7 @@ pub(crate) fn add<V: View>(
 
 /// Creates or deletes a sale's draw to match its admission settings. Once the sale has opened,
 /// freezes the list of entries by storing its Merkle root, and starts the draw's report.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+pub(crate) fn follow(draft: &mut Draft<'_>, sale: &Sale) {
     let row = draft.get::<Draw>(sale.id);
     if sale.extra.admission.draw.is_none() || sale.is_parent() {
         if row.is_some() {
@@ -66,7 +66,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
 
 /// Adds `change` (1 or -1) to the draw's count of entries that want `quantity` units and whose
 /// place it has not reached yet. Does nothing for a product's pool.
-pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u32, change: i32) {
+pub(crate) fn count(draft: &mut Draft<'_>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));
     let count = draw.unreached.entry(quantity).or_default();
@@ -76,6 +76,6 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u
 }
 
 /// Returns whether anybody has entered the draw of a sale, or of one of its variants.
-pub(crate) fn is_entered<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> bool {
+pub(crate) fn is_entered(draft: &mut Draft<'_>, sale: &Sale) -> bool {
     sale.sales_with_stock().any(|id| draft.get::<Draw>(id).is_some_and(|draw| draw.entries > 0))
 }

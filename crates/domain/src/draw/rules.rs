@@ -20,7 +20,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::sale::rules::publish;
 use crate::sale::variant::require_whole;
-use crate::view::View;
 
 impl Rule for DrawThrow {
     const SINCE: Level = Level::SECOND;
@@ -35,7 +34,7 @@ impl Rule for DrawThrow {
 
     /// Stores the randomness in each draw of a sale that has opened. A draw that already has its
     /// randomness is left unchanged: it is never drawn twice.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&sale)?;
         if draft.now() < sale.opens_at {

@@ -10,7 +10,6 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::order::row::{Order, Status};
 use crate::settings::row::SettingsExtra;
-use crate::view::View;
 
 const DAY_MS: i64 = 24 * 3_600_000;
 /// The law wants a withdrawal acknowledged, so an order's first one may exceed the limit by this much. It
@@ -29,7 +28,7 @@ pub(crate) enum Cap {
 /// Returns whether a mail fits in the buyer's 24-hour limit, and counts it if so. Exempt mails and
 /// those caused by staff always pass, and are not counted. `Cap::Lenient` raises the limit. Without
 /// `Feature::MailCap` there is no limit.
-pub(crate) fn admit<V: View>(draft: &mut Draft<'_, V>, user: UserId, cap: Cap) -> bool {
+pub(crate) fn admit(draft: &mut Draft<'_>, user: UserId, cap: Cap) -> bool {
     if cap == Cap::Exempt || !draft.has(Feature::MailCap) || draft.is_staff_act_on(user) {
         return true;
     }

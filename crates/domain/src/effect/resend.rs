@@ -11,7 +11,7 @@ use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 impl Rule for MailResend {
     const SINCE: Level = Level::SECOND;
@@ -20,7 +20,7 @@ impl Rule for MailResend {
         Needs::Staff(Permission::OrdersAct)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let now = draft.now();
         let effect = draft.get::<Effect>(self.id).ok_or(Refusal::NotFound(Kind::Effect))?;
         let give_up_at = give_up_at(resendable(draft.base(), &effect, now)?, now);
@@ -41,7 +41,7 @@ impl Rule for MailResend {
 /// and is still useful: an expired code is not, nor is a notice about a waitlist order that no
 /// longer awaits payment.
 pub fn resendable<'e>(
-    view: &impl View,
+    view: &dyn RowSource,
     effect: &'e Effect,
     now: Millis,
 ) -> Result<&'e Mail, Refusal> {

@@ -19,7 +19,6 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::find::active_admins;
 use crate::user::row::User;
-use crate::view::View;
 
 /// How long a mail is retried.
 const GIVE_UP_AFTER_MS: i64 = 24 * HOUR;
@@ -47,20 +46,20 @@ impl Rule for EffectReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         report(draft, self)
     }
 }
 
 /// Queues a notice to be mailed to a user, regardless of their daily mail limit.
-pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: Notice) {
+pub(crate) fn notify(draft: &mut Draft<'_>, user: UserId, notice: Notice) {
     let id = EffectId::new(draft.new_id());
     mail(draft, id, Mail::Notice { user, notice });
 }
 
 /// Queues the notice `what` for the admins who were active before this decision, except those in
 /// `told`. Considers at most 100 admins.
-pub(crate) fn notify_admins<V: View>(draft: &mut Draft<'_, V>, what: AdminNotice, told: &[UserId]) {
+pub(crate) fn notify_admins(draft: &mut Draft<'_>, what: AdminNotice, told: &[UserId]) {
     for admin in active_admins(draft.base()).into_iter().filter(|id| !told.contains(id)) {
         notify(draft, admin, Notice::Admin(what));
     }
@@ -69,7 +68,7 @@ pub(crate) fn notify_admins<V: View>(draft: &mut Draft<'_, V>, what: AdminNotice
 /// Queues a mail about the order's new status, if its customer has an account. None is sent for
 /// `PaymentPending`, `ReturnRequested` or `Confirmed`, for shipping steps without a parcel, or
 /// after payment in the external shop.
-pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
     let status = order.status;
     let is_notifiable = match status {
         Status::Shipping | Status::Delivered => {
@@ -93,11 +92,7 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
 
 /// Queues a mail to the customer about a change of their order other than a new status. Does
 /// nothing at feature level 1.
-pub(crate) fn notify_of_change<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    change: OrderNotice,
-) {
+pub(crate) fn notify_of_change(draft: &mut Draft<'_>, order: &Order, change: OrderNotice) {
     if draft.level() >= Level::SECOND {
         notify_about(draft, order, Notice::OrderChanged { order: order.id, change });
     }
@@ -105,19 +100,19 @@ pub(crate) fn notify_of_change<V: View>(
 
 /// Queues a notice about an order for its customer, unless mails are suppressed or they have no
 /// account. A notice that counts towards their daily limit is dropped once that is reached.
-fn notify_about<V: View>(draft: &mut Draft<'_, V>, order: &Order, notice: Notice) {
+fn notify_about(draft: &mut Draft<'_>, order: &Order, notice: Notice) {
     notify_within(draft, order.customer, notice, cap::of(order, notice));
 }
 
 /// Queues a mail to a customer, and counts it against their daily limit. Does nothing if mails are
 /// suppressed, they have no account, or the limit is reached.
-pub(crate) fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice) {
+pub(crate) fn notify_customer(draft: &mut Draft<'_>, customer: UserId, notice: Notice) {
     notify_within(draft, customer, notice, Cap::Counted);
 }
 
 /// Queues a notice to a customer, unless mails are suppressed, they have no account, or their daily
 /// limit (applied as `cap` says) is reached.
-fn notify_within<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice, cap: Cap) {
+fn notify_within(draft: &mut Draft<'_>, customer: UserId, notice: Notice, cap: Cap) {
     if !draft.is_quiet() && has_account(draft, customer) && cap::admit(draft, customer, cap) {
         notify(draft, customer, notice);
     }
@@ -125,13 +120,13 @@ fn notify_within<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: No
 
 /// Returns whether a customer has an account that mail can be sent to. With `Feature::Mailings`, a
 /// blocked one counts too, so that they learn what becomes of their orders.
-pub(crate) fn has_account<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
+pub(crate) fn has_account(draft: &mut Draft<'_>, customer: UserId) -> bool {
     let user = draft.get::<User>(customer).filter(|user| user.account.is_some());
     user.is_some_and(|user| user.is_active() || draft.has(Feature::Mailings))
 }
 
 /// Queues a mail.
-pub(crate) fn mail<V: View>(draft: &mut Draft<'_, V>, id: EffectId, mail: Mail) {
+pub(crate) fn mail(draft: &mut Draft<'_>, id: EffectId, mail: Mail) {
     let give_up_at = give_up_at(&mail, draft.now());
     add(draft, id, Work::Mail(mail), give_up_at);
 }
@@ -146,7 +141,7 @@ pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
 
 /// Cleans up a failed outbox entry. A mail that still has encrypted content loses that content, and
 /// is scheduled for later deletion. Any other entry is deleted now.
-pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
+pub(crate) fn expire(draft: &mut Draft<'_>, id: EffectId) {
     if let Some(effect) = draft.get::<Effect>(id)
         && let Work::Mail(Mail::Letter { sealed, expires_at }) = &effect.work
         && !sealed.0.is_empty()
@@ -160,7 +155,7 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
 
 /// Queues a call to a payment provider, due after `wait_ms`, replacing any earlier call for the
 /// same payment. It is retried until it succeeds.
-pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms: i64) {
+pub(crate) fn call(draft: &mut Draft<'_>, call: PaymentCall, wait_ms: i64) {
     let id = EffectId::new(call.payment.get());
     add(draft, id, Work::Payment(call), Millis::MAX);
     if wait_ms > 0 {
@@ -169,7 +164,7 @@ pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms
 }
 
 /// Makes a payment's pending lookup due at once, because the provider may have an update.
-pub(crate) fn expedite_lookup<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
+pub(crate) fn expedite_lookup(draft: &mut Draft<'_>, payment: PaymentId) {
     let (id, now) = (EffectId::new(payment.get()), draft.now());
     let waits = |effect: &Effect| {
         now < effect.next_at && matches!(effect.work, Work::Payment(it) if it.call == Call::Lookup)
@@ -179,24 +174,24 @@ pub(crate) fn expedite_lookup<V: View>(draft: &mut Draft<'_, V>, payment: Paymen
     }
 }
 
-fn move_to<V: View>(draft: &mut Draft<'_, V>, id: EffectId, next_at: Millis) {
+fn move_to(draft: &mut Draft<'_>, id: EffectId, next_at: Millis) {
     if let Some(effect) = draft.get::<Effect>(id) {
         draft.put(Effect { next_at, ..(*effect).clone() });
     }
 }
 
 /// Returns when the payment's pending call was started, if it was.
-pub(crate) fn begun_at<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) -> Option<Millis> {
+pub(crate) fn begun_at(draft: &mut Draft<'_>, payment: PaymentId) -> Option<Millis> {
     let effect = draft.get::<Effect>(EffectId::new(payment.get()))?;
     if let Work::Payment(call) = &effect.work { call.begun_at } else { None }
 }
 
 /// Deletes a payment's pending provider call from the outbox.
-pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
+pub(crate) fn forget(draft: &mut Draft<'_>, payment: PaymentId) {
     draft.delete::<Effect>(EffectId::new(payment.get()));
 }
 
-fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: Millis) {
+fn add(draft: &mut Draft<'_>, id: EffectId, work: Work, give_up_at: Millis) {
     draft.put(Effect {
         id,
         work,
@@ -212,7 +207,7 @@ fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: 
 /// Records that an attempt to send a mail or call a provider has begun, succeeded or failed. A sent
 /// mail leaves the outbox. A failure schedules a retry, or marks a mail as failed for good. A
 /// duplicate result changes nothing.
-fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<Done, Refusal> {
+fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal> {
     let now = draft.now();
     let effect = draft.get::<Effect>(command.id);
     let effect = effect.filter(|it| !it.failed && it.attempts == command.attempts);

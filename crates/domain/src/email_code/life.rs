@@ -8,14 +8,14 @@ use crate::draft::Draft;
 use crate::effect::row::Effect;
 use crate::kernel::id::EffectId;
 use crate::kernel::value::Millis;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 const KEY_MIN: EmailCodeKey = (0, [0; 32]);
 const KEY_MAX: EmailCodeKey = (u8::MAX, [u8::MAX; 32]);
 
 /// Returns whether the mail of any valid code in `row` is still waiting in the outbox. A mail that
 /// has failed for good or is past its deadline does not count.
-pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -> bool {
+pub(super) fn has_unsent(draft: &mut Draft<'_>, row: &IssuedCodes) -> bool {
     let now = draft.now();
     let mut mails = row.codes.iter().filter(|code| code.is_live(now)).filter_map(|code| code.mail);
     mails.any(|id| draft.get::<Effect>(id).is_some_and(|it| !it.failed && now < it.give_up_at))
@@ -23,13 +23,13 @@ pub(super) fn has_unsent<V: View>(draft: &mut Draft<'_, V>, row: &IssuedCodes) -
 
 /// Checks whether any stored code has a mail that was not reported as sent. The code may have
 /// expired since.
-pub(crate) fn any_unsent(view: &impl View) -> bool {
+pub(crate) fn any_unsent(view: &dyn RowSource) -> bool {
     !view.scan::<IssuedCodesByMail>((0, KEY_MIN), (u64::MAX, KEY_MAX), 1).is_empty()
 }
 
 /// Makes the code whose mail was sent at `at` expire ten minutes after that, unless it expires
 /// sooner anyway. The code no longer counts as unsent. Does nothing if the mail has no code.
-pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis) {
+pub(crate) fn sent(draft: &mut Draft<'_>, mail: EffectId, at: Millis) {
     let (first, last) = ((mail_index_key(mail), KEY_MIN), (mail_index_key(mail), KEY_MAX));
     for (_, key) in draft.base().scan::<IssuedCodesByMail>(first, last, usize::MAX) {
         let Some(mut row) = draft.get::<IssuedCodes>(key).map(Arc::unwrap_or_clone) else {
@@ -44,11 +44,7 @@ pub(crate) fn sent<V: View>(draft: &mut Draft<'_, V>, mail: EffectId, at: Millis
 
 /// Applies `change` to each valid code of an address. If that invalidates a code, cancels its
 /// unsent mail.
-pub(super) fn change<V: View>(
-    draft: &mut Draft<'_, V>,
-    key: EmailCodeKey,
-    change: impl Fn(&mut IssuedCode),
-) {
+pub(super) fn change(draft: &mut Draft<'_>, key: EmailCodeKey, change: impl Fn(&mut IssuedCode)) {
     let Some(before) = draft.get::<IssuedCodes>(key) else { return };
     let (mut row, now) = ((*before).clone(), draft.now());
     for code in row.codes.iter_mut().filter(|code| code.is_live(now)) {

@@ -15,7 +15,6 @@ use crate::kernel::value::{EmailIndex, Millis, RowStamp, SEALED_BYTES_MAX};
 use crate::outcome::{Done, Refusal};
 use crate::user::find::by_email;
 use crate::user::row::User;
-use crate::view::View;
 
 /// A code is not sent with less time than this to type it.
 const TIME_TO_TYPE_MS: i64 = 60 * 1000;
@@ -24,10 +23,7 @@ const TIME_TO_TYPE_MS: i64 = 60 * 1000;
 /// sign-up or a change of address, an address with an account gets a notice instead; for a password
 /// reset, one without an account gets nothing. The outcome is the same in these cases. An earlier
 /// proof of the address stays valid, because anybody can request a code.
-pub(crate) fn request<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &EmailCodeRequest,
-) -> Result<Done, Refusal> {
+pub(crate) fn request(draft: &mut Draft<'_>, command: &EmailCodeRequest) -> Result<Done, Refusal> {
     request_for(draft, command, command.email)
 }
 
@@ -35,8 +31,8 @@ pub(crate) fn request<V: View>(
 /// reached. The limit is counted under `command.email`, which several addresses may share. An
 /// account's sign-in code may be sent despite that refusal, so that strangers cannot lock its owner
 /// out.
-pub(crate) fn request_for<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn request_for(
+    draft: &mut Draft<'_>,
     command: &EmailCodeRequest,
     address: EmailIndex,
 ) -> Result<Done, Refusal> {
@@ -136,14 +132,14 @@ impl Request<'_> {
     }
 
     /// Returns the codes already issued for this request's address and purpose.
-    fn issued<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<Arc<IssuedCodes>> {
+    fn issued(&self, draft: &mut Draft<'_>) -> Option<Arc<IssuedCodes>> {
         draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
     }
 
     /// Returns whether the last request that counted towards the rate limit was for the same
     /// address, and its mail is still unsent. Codes issued beyond that limit are ignored: only
     /// accounts get them, so they would reveal that one exists.
-    fn is_repeat<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+    fn is_repeat(&self, draft: &mut Draft<'_>) -> bool {
         let counted_at = self.before.as_ref().map(|row| row.sent_at);
         self.issued(draft).is_some_and(|row| {
             counted_at == Some(row.sends.last_at) && life::has_unsent(draft, &row)
@@ -155,7 +151,7 @@ impl Request<'_> {
     /// Earlier codes stay valid. If the address must not get a code, no usable code is stored, and
     /// its owner may get a notice instead. `is_counted` says whether the request counted towards
     /// the mailbox's limit, in which case its time is recorded even if an earlier code is unsent.
-    fn issue<V: View>(&self, draft: &mut Draft<'_, V>, is_counted: bool) {
+    fn issue(&self, draft: &mut Draft<'_>, is_counted: bool) {
         let (command, now, before) = (self.command, draft.now(), self.issued(draft));
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(draft, row)) {
             if is_counted {
@@ -188,7 +184,7 @@ impl Request<'_> {
     /// counters `sends`, and queues its mail. If the address must not get a code, the stored one
     /// expires at once, and the address's owner may get a notice instead. Used below feature
     /// level 4.
-    fn replace<V: View>(&self, draft: &mut Draft<'_, V>, sends: Sends) {
+    fn replace(&self, draft: &mut Draft<'_>, sends: Sends) {
         let (command, now) = (self.command, draft.now());
         // A code that is not sent expires at once, but the request still counts.
         let expires_at = if self.is_sent() { now.plus(CODE_LIFE_MS) } else { now };

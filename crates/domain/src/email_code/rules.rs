@@ -18,7 +18,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 impl Rule for EmailCodeRequest {
     fn since(&self) -> Level {
@@ -38,7 +37,7 @@ impl Rule for EmailCodeRequest {
         Some(&self.letter)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         // The other purposes have their own commands.
         let is_plain = matches!(
             self.purpose,
@@ -54,13 +53,13 @@ impl Rule for EmailCodeConfirm {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         confirm(draft, self)
     }
 }
 
 /// Uses up a correct sign-up code, and stores a proof that its e-mail address is verified.
-fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Result<Done, Refusal> {
+fn confirm(draft: &mut Draft<'_>, command: &EmailCodeConfirm) -> Result<Done, Refusal> {
     let typed = TypedCode::of(CodePurpose::SignUp, command.email, command.mac);
     typed.require(draft)?;
     typed.use_up(draft);
@@ -73,7 +72,7 @@ fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Res
 
 /// Deletes the codes, the proof of verification and the request counters stored for this purpose
 /// and e-mail address, and cancels the unsent mails of its issued codes.
-pub(crate) fn revoke<V: View>(draft: &mut Draft<'_, V>, sent_for: (CodePurpose, EmailIndex)) {
+pub(crate) fn revoke(draft: &mut Draft<'_>, sent_for: (CodePurpose, EmailIndex)) {
     let (key, now) = (EmailCode::key_of(sent_for), draft.now());
     if draft.get::<EmailCode>(key).is_some() {
         draft.delete::<EmailCode>(key);
@@ -86,7 +85,7 @@ pub(crate) fn revoke<V: View>(draft: &mut Draft<'_, V>, sent_for: (CodePurpose, 
 
 /// Moves an account's reset links and sign-in codes to the new hash of its address, so that they
 /// still work. They replace any row of the same kind that `to` already has.
-pub(crate) fn move_codes<V: View>(draft: &mut Draft<'_, V>, from: EmailIndex, to: EmailIndex) {
+pub(crate) fn move_codes(draft: &mut Draft<'_>, from: EmailIndex, to: EmailIndex) {
     if from == to {
         return;
     }

@@ -7,7 +7,7 @@ use crate::draft::Draft;
 use crate::kernel::value::{EmailIndex, Millis};
 use crate::outcome::Refusal;
 use crate::seeded::accounts as seeded;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// The MAC of what was typed, and the rows that may have it.
 #[derive(Clone, Copy, Debug)]
@@ -39,13 +39,13 @@ impl TypedCode {
     }
 
     /// Checks whether the entered code matches a valid code of the address.
-    pub fn is_right(&self, view: &impl View, now: Millis) -> bool {
+    pub fn is_right(&self, view: &dyn RowSource, now: Millis) -> bool {
         self.is_among(view.get(self.counted).as_deref(), view.get(self.issued).as_deref(), now)
     }
 
     /// Checks whether the entered code matches a valid code of the address, reading through the
     /// draft.
-    pub(crate) fn holds<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+    pub(crate) fn holds(&self, draft: &mut Draft<'_>) -> bool {
         let (counted, issued) = (draft.get(self.counted), draft.get(self.issued));
         self.is_among(counted.as_deref(), issued.as_deref(), draft.now())
     }
@@ -59,7 +59,7 @@ impl TypedCode {
 
     /// Refuses with `CodeInvalid` unless the entered code is valid. A wrong code costs every valid
     /// code of the address one attempt, on all nodes. A right code is not used up.
-    pub(crate) fn require<V: View>(&self, draft: &mut Draft<'_, V>) -> Result<(), Refusal> {
+    pub(crate) fn require(&self, draft: &mut Draft<'_>) -> Result<(), Refusal> {
         if self.holds(draft) {
             return Ok(());
         }
@@ -75,7 +75,7 @@ impl TypedCode {
     /// Expires the stored code that matches the entered one, so that it cannot be used again, and
     /// cancels its mail if that is still unsent. The code's row stays, because it holds the rate
     /// limit counters.
-    pub(crate) fn use_up<V: View>(&self, draft: &mut Draft<'_, V>) {
+    pub(crate) fn use_up(&self, draft: &mut Draft<'_>) {
         let now = draft.now();
         let old = draft.get::<EmailCode>(self.counted);
         if let Some(old) = old.filter(|row| row.is_live(now) && row.matches(&self.mac)) {

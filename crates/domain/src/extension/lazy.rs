@@ -9,7 +9,7 @@ use crate::kernel::id::OrderId;
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{LiveOrders, Order, Status};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// The most extensions that one order can have missed: each outage takes at least a second, and
 /// rows are dropped when no order needs them.
@@ -17,7 +17,7 @@ const MISSED_MAX: usize = 1_000;
 
 /// Returns a copy of an unpaid order with the outstanding extensions of its payment deadline
 /// applied. Returns `None` if the order is up to date, or no longer awaits payment.
-pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
+pub fn extended(view: &dyn RowSource, order: &Order) -> Option<Order> {
     if order.status != Status::PaymentPending {
         return None;
     }
@@ -26,7 +26,7 @@ pub fn extended(view: &impl View, order: &Order) -> Option<Order> {
 
 /// Returns the payment deadline extensions granted since the order was placed or last extended, at
 /// most `MISSED_MAX`. Some may not apply to this order.
-fn missed(view: &impl View, order: &Order) -> Vec<Extension> {
+fn missed(view: &dyn RowSource, order: &Order) -> Vec<Extension> {
     let known = order.extended.unwrap_or_default().max(order.ticket.revision);
     let first = Revision::new(known.get().saturating_add(1));
     view.rows::<Extension>(first, MISSED_MAX).iter().map(|row| **row).collect()
@@ -53,7 +53,7 @@ pub(crate) fn until(order: &Order, end: Millis, extended: Option<Revision>) -> O
 
 /// Applies outstanding payment deadline extensions to an unpaid order and writes it, mailing the
 /// buyer if staff granted one. Call this before anything else is done with the order.
-pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
+pub(crate) fn catch_up(draft: &mut Draft<'_>, id: OrderId) {
     let Some(order) = draft.get::<Order>(id) else { return };
     if order.status != Status::PaymentPending {
         return;
@@ -72,7 +72,7 @@ pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
 }
 
 /// Writes an order whose payment deadline was extended, and publishes `order.extended`.
-pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
+pub(crate) fn store(draft: &mut Draft<'_>, order: Order) {
     let order = draft.put(order);
     if let Some(pay_by) = order.pay_by {
         draft.publish(Event::OrderExtended { order: order.id, pay_by });
@@ -80,13 +80,13 @@ pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
 }
 
 /// Returns whether any order is unpaid.
-pub fn has_holds(view: &impl View) -> bool {
+pub fn has_holds(view: &dyn RowSource) -> bool {
     oldest_hold(view).is_some()
 }
 
 /// Returns the revision at which the oldest order that awaits payment was placed, or `None` if
 /// there is none.
-fn oldest_hold(view: &impl View) -> Option<Revision> {
+fn oldest_hold(view: &dyn RowSource) -> Option<Revision> {
     let first = (Status::PaymentPending, REVISIONS.0, OrderId::new(0));
     let last = (Status::PaymentPending, REVISIONS.1, OrderId::new(u128::MAX));
     view.scan::<LiveOrders>(first, last, 1).first().map(|(_, ticket, _)| *ticket)
@@ -94,7 +94,7 @@ fn oldest_hold(view: &impl View) -> Option<Revision> {
 
 /// Returns the keys of up to `limit` payment deadline extensions that can be deleted, because they
 /// predate every unpaid order. The oldest comes first.
-pub(crate) fn over(view: &impl View, limit: usize) -> Vec<Revision> {
+pub(crate) fn over(view: &dyn RowSource, limit: usize) -> Vec<Revision> {
     let extensions = view.rows::<Extension>(Revision::new(0), limit);
     if extensions.is_empty() {
         return Vec::new();

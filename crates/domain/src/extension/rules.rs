@@ -20,7 +20,7 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::View as _;
 
 /// How many orders of a sale are extended at once. The others are extended when they are next
 /// accessed.
@@ -43,7 +43,7 @@ impl Rule for OrderExtend {
         }
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         match self.target {
             ExtensionTarget::Order(id) => extend_order(draft, id, self.more),
             ExtensionTarget::Sale(id) => extend_sale(draft, id, self.more),
@@ -58,13 +58,13 @@ impl Rule for OutageEnd {
 
     /// Accepts the command without changing anything: [`end_outage`] has already recorded the
     /// outage, before the due timers ran.
-    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, _: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         Ok(Done::Accepted)
     }
 }
 
 /// Returns how far into the future staff may move a payment deadline.
-fn longest_ms<V: View>(draft: &Draft<'_, V>) -> i64 {
+fn longest_ms(draft: &Draft<'_>) -> i64 {
     if draft.level() < Level::SECOND { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
 }
 
@@ -75,8 +75,8 @@ fn pointer(more: ExtensionLength) -> &'static str {
     }
 }
 
-fn extend_order<V: View>(
-    draft: &mut Draft<'_, V>,
+fn extend_order(
+    draft: &mut Draft<'_>,
     id: OrderId,
     more: ExtensionLength,
 ) -> Result<Done, Refusal> {
@@ -97,11 +97,7 @@ fn extend_order<V: View>(
 
 /// Extends the payment deadlines of a sale's unpaid orders, unless they are already later. A first
 /// batch of orders is updated now, and the rest lazily. Refuses if `more` is out of range.
-fn extend_sale<V: View>(
-    draft: &mut Draft<'_, V>,
-    id: SaleId,
-    more: ExtensionLength,
-) -> Result<Done, Refusal> {
+fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Result<Done, Refusal> {
     let (now, latest) = (draft.now(), draft.now().plus(longest_ms(draft)));
     let fits = match more {
         ExtensionLength::Until(end) => now < end && end <= latest,
@@ -127,7 +123,7 @@ fn extend_sale<V: View>(
 /// Records a period without a quorum, so that payment deadlines are extended by its length, up to
 /// `outage_grace_max_ms`. Does nothing if the outage was short or no order is unpaid. An outage
 /// counts once, however many nodes report it.
-pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, command: OutageEnd) {
+pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
     let settings = draft.settings();
     let rows = draft.base().rows::<Extension>(Revision::new(0), LATELY_MAX);
     let outages = rows.iter().filter(|row| row.sale.is_none()).map(|row| row.stamp.now);

@@ -15,7 +15,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 impl Rule for ImageResize {
     const SINCE: Level = Feature::PictureSizes.level();
@@ -24,7 +23,7 @@ impl Rule for ImageResize {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (image, now) = (self.id, draft.now());
         draft.get::<Image>(image).ok_or(Refusal::NotFound(Kind::Image))?;
         let row = draft.get::<ImageSizes>(image);

@@ -15,7 +15,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// How long an upload waits for its next chunk: 10 minutes, far longer than any request.
 const UPLOAD_LIFE_MS: i64 = 10 * 60 * 1000;
@@ -31,7 +31,7 @@ impl Rule for ImageChunkPut {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let ImageChunk { image, number, ref bytes } = self.chunk;
         let fits = (1..=CHUNK_BYTES).contains(&bytes.0.len()) && usize::from(number) < CHUNKS_MAX;
         field::require(fits, "/chunk", "out_of_range")?;
@@ -57,7 +57,7 @@ impl Rule for ImageAdd {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self { id, format, bytes, width, height } = *self;
         let fits = usize::try_from(bytes).is_ok_and(|bytes| (1..=IMAGE_BYTES_MAX).contains(&bytes));
         field::require(fits, "/bytes", "out_of_range")?;
@@ -82,7 +82,7 @@ impl Rule for ImageShrink {
         self.small.needs()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let full = draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
         field::require(self.small.bytes < full.bytes, "/query/small_of", "not_smaller")?;
         if let Some(known) =
@@ -103,7 +103,7 @@ impl Rule for ImageRemove {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let image = *draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
         // Neither the sweep nor the catch-up changes where a picture is used.
         if is_in_use(draft.base(), self.id) {
@@ -122,7 +122,7 @@ impl Rule for ImageRemove {
     }
 }
 
-fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
+fn delete(draft: &mut Draft<'_>, image: &Image) {
     for number in image.chunks() {
         draft.delete::<ImageChunk>((image.id, number));
     }
@@ -132,7 +132,7 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
 
 /// Deletes the resized copies of a picture, with their chunks. Does nothing without
 /// `Feature::PictureSizes`.
-fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
+fn delete_sizes(draft: &mut Draft<'_>, image: ImageId) {
     if !draft.has(Feature::PictureSizes) {
         return;
     }
@@ -147,7 +147,7 @@ fn delete_sizes<V: View>(draft: &mut Draft<'_, V>, image: ImageId) {
 
 /// Joins a picture's stored chunks into the file that was uploaded. A missing chunk is skipped
 /// without an error.
-pub fn file_of(view: &impl View, image: &Image) -> Vec<u8> {
+pub fn file_of(view: &dyn RowSource, image: &Image) -> Vec<u8> {
     let mut file = Vec::new();
     for chunk in image.chunks().filter_map(|number| view.get::<ImageChunk>((image.id, number))) {
         file.extend_from_slice(&chunk.bytes.0);
@@ -156,7 +156,7 @@ pub fn file_of(view: &impl View, image: &Image) -> Vec<u8> {
 }
 
 /// Counts the pictures that use this one as their thumbnail, and stops counting at two.
-pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
+pub fn full_sizes(view: &dyn RowSource, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
 
@@ -169,30 +169,30 @@ pub(super) fn is_complete(upload: &ImageUpload, bytes: u32) -> bool {
 
 /// Returns whether the picture is used by a product, as the shop's logo or cover, or as another
 /// picture's thumbnail.
-pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
+pub fn is_in_use(view: &dyn RowSource, id: ImageId) -> bool {
     is_shown(view, id) || full_sizes(view, id) > 0
 }
 
-fn is_shown(view: &impl View, id: ImageId) -> bool {
+fn is_shown(view: &dyn RowSource, id: ImageId) -> bool {
     let profile = &view.shop().profile;
     [profile.logo, profile.look.cover].contains(&Some(id)) || shown_by(view, id).is_some()
 }
 
-fn shown_by(view: &impl View, id: ImageId) -> Option<ProductId> {
+fn shown_by(view: &dyn RowSource, id: ImageId) -> Option<ProductId> {
     let (first, last) = ((id, ProductId::new(0)), (id, ProductId::new(u128::MAX)));
     view.scan::<ProductsByImage>(first, last, 1).pop().map(|(_, product)| product)
 }
 
 /// Returns an unfinished picture upload that has expired by `now`, if there is one among the first
 /// `UPLOADS_EXAMINED_MAX`.
-pub(crate) fn abandoned(view: &impl View, now: Millis) -> Option<ImageUpload> {
+pub(crate) fn abandoned(view: &dyn RowSource, now: Millis) -> Option<ImageUpload> {
     let uploads = view.rows::<ImageUpload>(ImageId::new(0), UPLOADS_EXAMINED_MAX);
     uploads.iter().find(|upload| upload.expires_at <= now).map(|upload| (**upload).clone())
 }
 
 /// Deletes one expired, unfinished upload with its chunks, if that makes at most `room` rows.
 /// Returns how many rows it deleted.
-pub(crate) fn drop_abandoned<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
+pub(crate) fn drop_abandoned(draft: &mut Draft<'_>, room: usize) -> usize {
     let upload = abandoned(draft.base(), draft.now()).filter(|upload| upload.chunks.len() < room);
     let Some(ImageUpload { image, chunks, .. }) = upload else { return 0 };
     for (number, _) in &chunks {

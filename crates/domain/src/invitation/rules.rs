@@ -12,7 +12,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 /// Beyond this many, a new invitation takes the place of the oldest.
 const INVITATIONS_MAX: usize = 32;
@@ -26,7 +25,7 @@ impl Rule for InvitationCreate {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (now, mut row) = (draft.now(), stored(draft));
         // A repeated request neither extends an invitation nor frees a used one.
         if row.find(&self.key, now).is_none() {
@@ -49,7 +48,7 @@ impl Rule for InvitationRedeem {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::text("/address", &self.address, ADDRESS_CHARS_MAX)?;
         let mut row = stored(draft);
         let found = row.find(&self.key, draft.now()).ok_or(Refusal::NotFound(Kind::Invitation))?;
@@ -78,7 +77,7 @@ impl Rule for InvitationRevoke {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut row = stored(draft);
         let id = row.find(&self.key, draft.now()).ok_or(Refusal::NotFound(Kind::Invitation))?.id();
         row.all.retain(|it| it.key != self.key);
@@ -88,6 +87,6 @@ impl Rule for InvitationRevoke {
 }
 
 /// Returns a copy of the invitations row, or an empty one if none is stored.
-fn stored<V: View>(draft: &mut Draft<'_, V>) -> Invitations {
+fn stored(draft: &mut Draft<'_>) -> Invitations {
     draft.get::<Invitations>(()).as_deref().cloned().unwrap_or_default()
 }

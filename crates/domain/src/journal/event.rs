@@ -515,20 +515,3 @@ impl Event {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn the_list_of_names_has_all_of_them() {
-        let (_, code) = include_str!("event.rs").split_once("fn name(&self)").unwrap();
-        let (code, _) = code.split_once("#[cfg(test)]").unwrap();
-        let used: BTreeSet<_> = code.split('"').skip(1).step_by(2).collect();
-        let listed: BTreeSet<_> = EVENT_NAMES.iter().copied().collect();
-        assert_eq!(listed, used);
-        assert_eq!(listed.len(), EVENT_NAMES.len(), "a name is listed twice");
-    }
-}

@@ -11,7 +11,6 @@ use crate::kernel::version::{Level, Versioned};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 /// Changes nothing. Its outcome is the response, so its receipt keeps that for a retry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -34,7 +33,7 @@ impl Rule for ResponseStore {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, _: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.response.0.len() <= Self::BYTES_MAX, "/response", "too_long")?;
         Ok(Done::Response(self.response.clone()))
     }

@@ -6,11 +6,11 @@
 use crate::draft::Draft;
 use crate::journal::row::{Journal, Retention};
 use crate::kernel::value::{Millis, Revision};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns whether any journal row is due to have its expired idempotency receipt or events
 /// removed.
-pub fn is_due(view: &impl View, now: Millis) -> bool {
+pub fn is_due(view: &dyn RowSource, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
     has_next(view, marks.receipts, |row| cutoffs.receipt(row))
@@ -18,7 +18,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
 }
 
 /// Drops expired receipts and events from at most `room` rows. Returns whether there may be more.
-pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
+pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
     let settings = draft.settings();
     let cutoffs =
         Cutoffs::at(draft.now(), settings.receipt_retention_ms, settings.event_retention_ms);
@@ -90,7 +90,7 @@ impl Cutoffs {
 
 /// Returns whether the first journal row after revision `mark` exists and has expired according to
 /// `is_over`.
-fn has_next(view: &impl View, mark: Revision, is_over: impl Fn(&Journal) -> bool) -> bool {
+fn has_next(view: &dyn RowSource, mark: Revision, is_over: impl Fn(&Journal) -> bool) -> bool {
     view.rows::<Journal>(after(mark), 1).first().is_some_and(|row| is_over(row))
 }
 
@@ -98,7 +98,7 @@ fn after(mark: Revision) -> Revision {
     Revision::new(mark.get().saturating_add(1))
 }
 
-fn store<V: View>(draft: &mut Draft<'_, V>, row: Journal) {
+fn store(draft: &mut Draft<'_>, row: Journal) {
     if row.is_empty() {
         draft.delete::<Journal>(row.stamp.revision);
     } else {

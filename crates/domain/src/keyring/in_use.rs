@@ -6,7 +6,7 @@ use super::row::{Keyring, MasterState, MasterVersion};
 use crate::effect::row::{Effect, Mail, Work};
 use crate::kernel::id::{EffectId, UserId};
 use crate::user::row::UsersByMaster;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Queued effects that are read at a time.
 const STEP_ROWS: usize = 256;
@@ -14,7 +14,7 @@ const STEP_ROWS: usize = 256;
 /// Returns the master key versions that are still needed, sorted by number: the active one, and
 /// unretired ones that encrypt a user's data or a queued mail. If any version is in the state
 /// `Known`, this reads the whole outbox.
-pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
+pub fn versions_in_use(rows: &dyn RowSource) -> Vec<MasterVersion> {
     let Some(keyring) = rows.get::<Keyring>(()) else { return Vec::new() };
     let has_known = keyring.versions.iter().any(|version| version.state == MasterState::Known);
     let of_letters = if has_known { of_letters(rows) } else { BTreeSet::new() };
@@ -31,7 +31,7 @@ pub fn versions_in_use(rows: &impl View) -> Vec<MasterVersion> {
 }
 
 /// Returns the master key versions that queued mails are sealed with.
-fn of_letters(rows: &impl View) -> BTreeSet<u32> {
+fn of_letters(rows: &dyn RowSource) -> BTreeSet<u32> {
     let (mut versions, mut from) = (BTreeSet::new(), Some(0));
     while let Some(first) = from {
         let effects = rows.rows::<Effect>(EffectId::new(first), STEP_ROWS);

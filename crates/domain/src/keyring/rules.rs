@@ -23,7 +23,7 @@ use crate::permission::Needs;
 use crate::restore::hold as restore;
 use crate::rule::Rule;
 use crate::user::row::{Account, User, UsersByEmailKey};
-use crate::view::View;
+use crate::view::View as _;
 
 /// The most nodes recorded as having a version. The earliest reporters are dropped first; any that
 /// are still members report again.
@@ -46,7 +46,7 @@ impl Rule for KeyringCreate {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         if let Some(keyring) = draft.get::<Keyring>(()) {
             return complete(draft, (*keyring).clone(), &self.keys);
         }
@@ -72,7 +72,7 @@ impl Rule for MasterVersionAdd {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         check_versions(&self.versions)?;
         for version in &self.versions {
@@ -98,7 +98,7 @@ impl Rule for MasterVersionActivate {
         Needs::Staff(Permission::KeysRotate)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         let version = keyring.version(self.number).ok_or(NO_VERSION)?;
         match version.state {
@@ -138,7 +138,7 @@ impl Rule for MasterVersionRetire {
         Needs::Staff(Permission::KeysRotate)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         let wrapped = keyring.wrapped_by(self.number);
         let version = keyring.versions.iter_mut().find(|version| version.number == self.number);
@@ -166,7 +166,7 @@ impl Rule for ClusterKeyAdd {
 
     /// Adds the next cluster key for a purpose, to become active after `after_ms`. Does nothing
     /// while an earlier key of this purpose is still waiting to become active.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut keyring = existing(draft)?;
         let purpose = self.key.purpose;
         field::require(purpose.is_replaced(), "/purpose", "invalid")?;
@@ -191,7 +191,7 @@ impl Rule for ClusterKeysStep {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (mut keyring, now) = (existing(draft)?, draft.now());
         let session_ms = draft.settings().refresh_absolute_ms;
         if !keyring.is_due(now) {
@@ -238,7 +238,7 @@ fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis)
 }
 
 /// Returns whether any account's e-mail address is still hashed with this key.
-fn finds_accounts<V: View>(draft: &Draft<'_, V>, key: &ClusterKey) -> bool {
+fn finds_accounts(draft: &Draft<'_>, key: &ClusterKey) -> bool {
     let with = |user| (key.number, UserId::new(user));
     key.purpose == Purpose::EmailIndex
         && !draft.base().scan::<UsersByEmailKey>(with(0), with(u128::MAX), 1).is_empty()
@@ -249,7 +249,7 @@ impl Rule for UsersRekey {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.users.len() <= REKEYED_MAX, "/users", "too_many")?;
         let keyring = existing(draft)?;
         let active = keyring.active().map(|version| version.number);
@@ -280,17 +280,14 @@ impl Rule for UsersRekey {
 
 /// Refuses an account whose e-mail address is hashed with a removed key: the node that hashed it
 /// lags behind.
-pub(crate) fn require_email_key<V: View>(
-    draft: &mut Draft<'_, V>,
-    account: &Account,
-) -> Result<(), Refusal> {
+pub(crate) fn require_email_key(draft: &mut Draft<'_>, account: &Account) -> Result<(), Refusal> {
     let keyring = draft.get::<Keyring>(());
     let is_kept = keyring.is_none_or(|keyring| keyring.has_email_key(account.email_key));
     if is_kept { Ok(()) } else { Err(Refusal::KeyVersionRetired) }
 }
 
 /// Returns whether `sealed` is encrypted with a retired version of the master key.
-pub(crate) fn is_retired<V: View>(draft: &mut Draft<'_, V>, sealed: &Sealed) -> bool {
+pub(crate) fn is_retired(draft: &mut Draft<'_>, sealed: &Sealed) -> bool {
     let Some(number) = sealed.master_version() else { return false };
     let keyring = draft.get::<Keyring>(());
     let version = keyring.as_ref().and_then(|keyring| keyring.version(number));
@@ -299,8 +296,8 @@ pub(crate) fn is_retired<V: View>(draft: &mut Draft<'_, V>, sealed: &Sealed) -> 
 
 /// Adds those of `keys` whose purpose has no key yet, as in a keyring from an earlier release, and
 /// stores the keyring if it changed. The added keys are active at once.
-fn complete<V: View>(
-    draft: &mut Draft<'_, V>,
+fn complete(
+    draft: &mut Draft<'_>,
     mut keyring: Keyring,
     keys: &[ClusterKey],
 ) -> Result<Done, Refusal> {
@@ -322,11 +319,11 @@ const fn first_key(key: ClusterKey) -> KeyringEntry {
 
 const NO_VERSION: Refusal = Refusal::NotFound(Kind::MasterVersion);
 
-fn existing<V: View>(draft: &mut Draft<'_, V>) -> Result<Keyring, Refusal> {
+fn existing(draft: &mut Draft<'_>) -> Result<Keyring, Refusal> {
     draft.get::<Keyring>(()).map(|keyring| (*keyring).clone()).ok_or(NO_VERSION)
 }
 
-fn put<V: View>(draft: &mut Draft<'_, V>, keyring: Keyring) -> Done {
+fn put(draft: &mut Draft<'_>, keyring: Keyring) -> Done {
     Done::Keyring(Box::new((*draft.put(Keyring { row: RowStamp::default(), ..keyring })).clone()))
 }
 

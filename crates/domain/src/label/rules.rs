@@ -6,11 +6,10 @@ use super::row::{LabelScope, Labels};
 use crate::draft::Draft;
 use crate::journal::event::{Event, OrderEvent};
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// Records that staff have just exported the addresses of the orders in `scope` for shipping
 /// labels.
-pub(crate) fn record<V: View>(draft: &mut Draft<'_, V>, scope: &LabelScope) {
+pub(crate) fn record(draft: &mut Draft<'_>, scope: &LabelScope) {
     let mut labels = Arc::unwrap_or_clone(draft.get::<Labels>(()).unwrap_or_default());
     labels.add(draft.now(), scope);
     draft.put(labels);
@@ -18,14 +17,14 @@ pub(crate) fn record<V: View>(draft: &mut Draft<'_, V>, scope: &LabelScope) {
 
 /// Checks whether an order is paid but not yet shipped, and may already have a shipping label
 /// because its address was exported.
-fn may_have_label<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+fn may_have_label(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.status == Status::Paid
         && draft.get::<Labels>(()).is_some_and(|labels| labels.exported_at(order).is_some())
 }
 
 /// Checks whether any of `units` (one count per line) are in a parcel that may already have a
 /// shipping label.
-pub(crate) fn concerns<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: &[u32]) -> bool {
+pub(crate) fn concerns(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> bool {
     order.lines.iter().zip(units).any(|(line, units)| *units > 0 && !line.extra.no_shipping)
         && may_have_label(draft, order)
 }
@@ -33,7 +32,7 @@ pub(crate) fn concerns<V: View>(draft: &mut Draft<'_, V>, order: &Order, units: 
 /// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if its
 /// address was exported and the label is not marked yet. Call this before changing the address or
 /// the contents of the parcel. The caller must write the order.
-pub(crate) fn outdate<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(crate) fn outdate(draft: &mut Draft<'_>, order: &mut Order) {
     if !order.extra.is_label_outdated && may_have_label(draft, order) {
         (order.extra.is_label_outdated, order.extra.had_label) = (true, true);
         let what = OrderEvent::LabelOutdated;

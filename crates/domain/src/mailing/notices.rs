@@ -22,13 +22,13 @@ use crate::seeded::waitlists as seeded;
 use crate::settings::row::{Settings, SettingsExtra};
 use crate::shop::row::Shop;
 use crate::stock::row::{Pool, PoolId};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitlistEntry;
 
 /// Starts the automatic mailings that tell buyers and waitlists what this decision changed about a
 /// product or sale.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     if draft.changes() == 0 || !draft.has(Feature::Mailings) {
         return;
     }
@@ -80,20 +80,20 @@ const fn is_for_unpaid(content: &Content) -> bool {
 
 /// Compares what buyers are offered before and after this decision, and returns the notices to
 /// send, each with the pool whose customers it affects.
-fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
+fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     let (base, after, mut found) = (draft.base(), draft.after(), Vec::new());
     let mut pools = BTreeSet::new();
-    for (before, now) in changed::<V, Sale>(draft).filter(|(before, now)| before.row != now.row) {
+    for (before, now) in changed::<Sale>(draft).filter(|(before, now)| before.row != now.row) {
         pools.insert(PoolId::Sale(now.id));
         let is_closed = now.closed && !before.closed && now.extra.called_off_at.is_none();
         found.extend(is_closed.then_some((Content::Closed, PoolId::Sale(now.id))));
     }
-    for (_, now) in changed::<V, Draw>(draft).filter(|(before, now)| before.root != now.root) {
+    for (_, now) in changed::<Draw>(draft).filter(|(before, now)| before.root != now.root) {
         let is_paused = after.get::<Sale>(now.sale).is_some_and(|it| it.paused);
         found.extend(is_paused.then_some((Content::Delayed, PoolId::Sale(now.sale))));
     }
-    for (_, now) in changed::<V, Product>(draft)
-        .filter(|(before, now)| before.row != now.row && !now.is_parent())
+    for (_, now) in
+        changed::<Product>(draft).filter(|(before, now)| before.row != now.row && !now.is_parent())
     {
         pools.extend(people::pools_of(base, PoolId::Product(now.id)).unwrap_or_default());
     }
@@ -141,9 +141,9 @@ fn compared<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
 
 /// Returns the notices that this decision's changes require, each with the affected pool. This is
 /// the rule of feature level 3, which compares a fixed list of fields.
-fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
+fn changes(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
-    for (before, now) in changed::<V, Sale>(draft) {
+    for (before, now) in changed::<Sale>(draft) {
         let terms = |it: &Sale| {
             let limit = seeded::told_limit(it.per_customer_limit);
             (it.price, limit, it.pay_within_ms, it.opens_at, it.closes_at)
@@ -153,7 +153,7 @@ fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
         let contents = [(is_closed, Content::Closed), (has_other_terms, Content::Terms)];
         found.extend(contents.into_iter().filter(|it| it.0).map(|it| (it.1, PoolId::Sale(now.id))));
     }
-    for (before, now) in changed::<V, Product>(draft).filter(|(_, now)| !now.is_parent()) {
+    for (before, now) in changed::<Product>(draft).filter(|(_, now)| !now.is_parent()) {
         found.extend(of_product(draft.base(), before, now));
     }
     for (before, now) in draft.written::<Settings>() {
@@ -176,13 +176,11 @@ fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
 }
 
 /// Returns the existing rows of a kind that this decision wrote, as they were and as they are.
-fn changed<'a, V: View, R: Declared>(
-    draft: &'a Draft<'_, V>,
-) -> impl Iterator<Item = (&'a R, &'a R)> {
+fn changed<'a, R: Declared>(draft: &'a Draft<'_>) -> impl Iterator<Item = (&'a R, &'a R)> {
     draft.written::<R>().filter_map(|(before, now)| Some((before?, now)))
 }
 
-fn of_product(view: &impl View, before: &Product, now: &Product) -> Vec<(Content, PoolId)> {
+fn of_product(view: &dyn RowSource, before: &Product, now: &Product) -> Vec<(Content, PoolId)> {
     let terms = |it: &Product| (it.no_shipping, it.extra.is_final_sale, it.extra.cancel_until);
 
     let general = PoolId::Product(now.id);
@@ -207,7 +205,7 @@ fn of_product(view: &impl View, before: &Product, now: &Product) -> Vec<(Content
 /// Returns the sale or product under which a notice about `pool` is stored, using the parent for a
 /// variant. Notices that apply to paid orders always get the product. Returns `None` if a row is
 /// missing, or the notice is irrelevant, as most are once the sale has closed.
-fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId) -> Option<PoolId> {
+fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
         PoolId::Sale(id) => {
@@ -225,7 +223,7 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
 
 /// Starts an automatic mailing, overwriting the previous one of the same kind and target. If that
 /// one was still sending, its pools and changed details are merged into the new one.
-fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
+fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     let last = draft.get::<Mailing>(mailing.id);
     if let Some(last) = last.as_ref().filter(|it| {
         matches!(it.content, Content::Changed(_)) && !walk::waiting(draft.base()).is_empty()
@@ -251,9 +249,9 @@ fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
 /// If the setting `line_mails` is on, starts the mailings that confirm new draw entries, or tell a
 /// waitlist that this decision sold its last units. Each entry gets such a mail once, so a mailing
 /// resumes after the entries that already have it.
-fn line_mails<V: View>(draft: &mut Draft<'_, V>) {
+fn line_mails(draft: &mut Draft<'_>) {
     let is_sold_out = |it: &Pool| it.balances.available == 0 && it.balances.held == 0;
-    let sold_out = changed::<V, Pool>(draft).filter(|(before, now)| {
+    let sold_out = changed::<Pool>(draft).filter(|(before, now)| {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
     let entered = draft

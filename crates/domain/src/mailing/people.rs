@@ -13,12 +13,12 @@ use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
 use crate::shop::row::Profile;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
 
 /// Returns the pools that have the orders and waitlists of a sale, or of a product with all its
 /// variants and sales. `None` if there is no such sale or product.
-pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
+pub fn pools_of(view: &dyn RowSource, target: PoolId) -> Option<Vec<PoolId>> {
     let product = match target {
         PoolId::Sale(id) => {
             return Some(view.get::<Sale>(id)?.sales_with_stock().map(PoolId::Sale).collect());
@@ -38,7 +38,7 @@ pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
 /// Returns the positions of up to `limit` orders of a pool, oldest first, from the given position
 /// to the revision `until`. Includes orders that were exchanged into the pool.
 pub fn orders(
-    view: &impl View,
+    view: &dyn RowSource,
     pool: PoolId,
     (ticket, id): Position,
     until: Revision,
@@ -54,7 +54,7 @@ pub fn orders(
 /// Returns the positions (creation revision and id) of up to `limit` waitlist entries of a pool,
 /// waiting or ended, oldest first, from the given position to the revision `until`.
 pub fn entries(
-    view: &impl View,
+    view: &dyn RowSource,
     pool: PoolId,
     (ticket, id): Position,
     until: Revision,
@@ -109,7 +109,7 @@ impl Mailing {
 
     /// Returns whether the mailing goes to the customer of an entry, which may have ended since the
     /// mailing began.
-    pub(super) fn concerns_entry(&self, view: &impl View, entry: &WaitlistEntry) -> bool {
+    pub(super) fn concerns_entry(&self, view: &dyn RowSource, entry: &WaitlistEntry) -> bool {
         let has_waited = self.since.revision <= entry.row.updated.revision;
         let goes_on = entry.is_waiting() || (has_waited && entry.status == EntryStatus::Promoted);
         let is_closed = has_waited && entry.reason == Some(EntryEnd::SaleClosed);
@@ -131,7 +131,7 @@ impl Mailing {
 }
 
 /// Returns the product of a pool, and its sale if the pool belongs to one.
-pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
+pub fn offer(view: &dyn RowSource, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
     match pool {
         PoolId::Product(id) => Some((view.get(id)?, None)),
         PoolId::Sale(id) => {
@@ -143,7 +143,7 @@ pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc
 
 /// Returns when the latest change of terms or shipping that affects a waitlist entry was announced,
 /// or `None` if there was none since it joined.
-pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Millis> {
+pub fn terms_changed_at(view: &dyn RowSource, entry: &WaitlistEntry) -> Option<Millis> {
     let (product, sale) = offer(view, entry.pool)?;
     let product = PoolId::Product(product.extra.parent.unwrap_or(product.id));
     let own = sale.map_or(product, |sale| PoolId::Sale(sale.whole()));
@@ -165,7 +165,7 @@ pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Milli
 
 /// Returns the shipping fee that an entry's order would have; `None` if nothing is shipped, or it
 /// cannot be shipped to the entry's address.
-pub fn fee(view: &impl View, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
+pub fn fee(view: &dyn RowSource, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
     let (product, sale) = offer(view, entry.pool)?;
     let price = sale.map_or(product.price, |sale| sale.price);
     let country = entry.country.filter(|_| !product.no_shipping)?;

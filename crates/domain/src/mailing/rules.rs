@@ -19,7 +19,7 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 impl MessageSend {
     /// Validates the subject and the text of a staff message, and returns the invalid fields.
@@ -40,7 +40,7 @@ impl Rule for MessageSend {
         Needs::Staff(Permission::SalesWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self { id, target, to, subject, text } = self.clone();
         Self::check(&subject, &text).refuse()?;
         let kind = if matches!(target, PoolId::Sale(_)) { Kind::Sale } else { Kind::Product };
@@ -62,7 +62,7 @@ impl Rule for MessageStop {
         Needs::Staff(Permission::SalesWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mailing = draft.get::<Mailing>(self.id).ok_or(Refusal::NotFound(Kind::Message))?;
         let Content::Message { to, subject, text } = mailing.content.clone() else {
             let is_stopped = matches!(mailing.content, Content::Stopped { .. });
@@ -105,7 +105,7 @@ impl Rule for SaleRefundRetry {
         self.reason.as_ref()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let target = PoolId::Sale(self.id);
         let pools = people::pools_of(draft.base(), target).ok_or(Refusal::NotFound(Kind::Sale))?;
@@ -123,7 +123,7 @@ impl Rule for MailingStep {
     }
 
     /// Advances the mailing by one batch. A duplicate command simply takes the next step.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         if let Some(mailing) = draft.get::<Mailing>(self.id).filter(|it| it.stage != Stage::Done) {
             let mut mailing = Arc::unwrap_or_clone(mailing);
             if is_too_late(draft.base(), &mailing) {
@@ -138,7 +138,7 @@ impl Rule for MailingStep {
 
 /// Returns whether the mailing confirms draw entries for a sale that has since opened or closed,
 /// and should therefore stop. Returns `false` for all other kinds of mailing.
-pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
+pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
     let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
         return false;
     };
@@ -146,7 +146,7 @@ pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
 }
 
 /// Starts the mailing that cancels a sale's orders and tells its customers why.
-pub(crate) fn call_off<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, reason: &str) {
+pub(crate) fn call_off(draft: &mut Draft<'_>, sale: &Sale, reason: &str) {
     let (content, pools) =
         (Content::CalledOff(reason.into()), sale.sales_with_stock().map(PoolId::Sale));
     let mailing = Mailing::new(PoolId::Sale(sale.id), content, pools.collect(), draft.stamp());

@@ -15,7 +15,7 @@ use crate::seeded::waitlists as seeded;
 use crate::settings::row::SettingsExtra;
 use crate::shop::row::ShippingRule;
 use crate::stock::row::{Pool, PoolId};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// An offer as it stands.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -40,7 +40,7 @@ pub(crate) struct Shown {
 impl Shown {
     /// Returns the current terms of a pool's offer, as buyers see them, or `None` if there is no
     /// such pool.
-    pub(crate) fn of(view: &impl View, pool: PoolId) -> Option<Self> {
+    pub(crate) fn of(view: &dyn RowSource, pool: PoolId) -> Option<Self> {
         let (product, sale) = people::offer(view, pool)?;
         let sale = sale.as_deref();
         let is_collecting =

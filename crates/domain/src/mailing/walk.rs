@@ -16,7 +16,7 @@ use crate::order::mailing_steps;
 use crate::order::row::Order;
 use crate::stock::row::PoolId;
 use crate::sweep;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::row::WaitlistEntry;
 
 /// The most mails from mailings in the outbox. No more are queued while it is full.
@@ -28,7 +28,7 @@ const LOOKED_AT_MAX: usize = 256;
 
 /// Returns the ids of up to `OUTBOX_MAX` bulk mails, from mailings and reminders, that are in the
 /// outbox.
-pub(super) fn waiting(view: &impl View) -> Vec<EffectId> {
+pub(super) fn waiting(view: &dyn RowSource) -> Vec<EffectId> {
     let priority = Priority::Bulk.number();
     let first = (priority, false, Millis::new(i64::MIN), EffectId::new(0));
     let last = (priority, true, Millis::new(i64::MAX), EffectId::new(u128::MAX));
@@ -38,14 +38,14 @@ pub(super) fn waiting(view: &impl View) -> Vec<EffectId> {
 
 /// Returns how many mails one batch of a mailing may queue now: the least of the batch size, the
 /// free space in the outbox, and what is left of the daily limit `per_day`, if there is one.
-pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
+pub fn room(view: &dyn RowSource, now: Millis, per_day: Option<u32>) -> u32 {
     let in_outbox = OUTBOX_MAX.saturating_sub(waiting(view).len().try_into().unwrap_or(u32::MAX));
     let used = || view.get::<MailingQuota>(()).map_or(0, |quota| quota.used(now));
     per_day.map_or(STEP_MAX, |most| most.saturating_sub(used())).min(in_outbox).min(STEP_MAX)
 }
 
 /// Counts queued mails against `mail.notices_per_day`.
-pub(crate) fn count_queued<V: View>(draft: &mut Draft<'_, V>, mails: u32) {
+pub(crate) fn count_queued(draft: &mut Draft<'_>, mails: u32) {
     if mails > 0 {
         let mut quota = Arc::unwrap_or_clone(draft.get::<MailingQuota>(()).unwrap_or_default());
         quota.add(draft.now(), mails);
@@ -55,7 +55,7 @@ pub(crate) fn count_queued<V: View>(draft: &mut Draft<'_, V>, mails: u32) {
 
 /// Advances a mailing as far as one log entry allows, and stores its progress. Queues at most
 /// `room` mails and, depending on the content, cancels, refunds or updates orders.
-pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u32) {
+pub(super) fn step(draft: &mut Draft<'_>, mailing: Mailing, room: u32) {
     let mut walk = Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: room };
     while walk.stage(draft) {
         let mailing = &mut walk.mailing;
@@ -70,7 +70,7 @@ pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u3
 /// Stores a new mailing. If it changes orders, for example by canceling them, processes a first
 /// batch at once. Its position stays at the start, because the indexes do not yet list the orders
 /// that this decision has placed.
-pub(super) fn start<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing) -> Arc<Mailing> {
+pub(super) fn start(draft: &mut Draft<'_>, mailing: Mailing) -> Arc<Mailing> {
     if mailing.stage == Stage::Orders {
         let mailing = mailing.clone();
         Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: 0 }.stage(draft);
@@ -90,7 +90,7 @@ impl Walk {
     /// Continues the mailing's current stage (updating orders, queuing mails or cleaning up) within
     /// this step's budget. Returns `true` if the stage was finished, and `false` if work remains or
     /// the mailing was already done.
-    fn stage<V: View>(&mut self, draft: &mut Draft<'_, V>) -> bool {
+    fn stage(&mut self, draft: &mut Draft<'_>) -> bool {
         let keys_of = match self.mailing.stage {
             Stage::Orders | Stage::Buyers => people::orders,
             Stage::Line => people::entries,
@@ -121,12 +121,7 @@ impl Walk {
     /// Processes one order or waitlist entry: queues its customer's mail if the mailing concerns
     /// them or, in the `Orders` stage, cancels, refunds or updates the order. Returns `false` if
     /// the step's budget is used up, so that the item must be visited again.
-    fn visit<V: View>(
-        &mut self,
-        draft: &mut Draft<'_, V>,
-        pool: PoolId,
-        (_, id): Position,
-    ) -> bool {
+    fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, (_, id): Position) -> bool {
         let mailing = &self.mailing;
         if mailing.stage == Stage::Line {
             let entry = draft.get::<WaitlistEntry>(WaitlistEntryId::new(id));
@@ -156,13 +151,7 @@ impl Walk {
 
     /// Queues a user's mail, unless it is already queued or they have no e-mail address. Returns
     /// `false` if the step's budget is used up.
-    fn tell<V: View>(
-        &mut self,
-        draft: &mut Draft<'_, V>,
-        user: UserId,
-        pool: PoolId,
-        about: About,
-    ) -> bool {
+    fn tell(&mut self, draft: &mut Draft<'_>, user: UserId, pool: PoolId, about: About) -> bool {
         let (mailing, since) = (self.mailing.id, self.mailing.since.revision);
         // `Entered` and `SoldOut` cover a single waitlist, on which nobody waits twice.
         let may_repeat = !matches!(self.mailing.content, Content::Entered | Content::SoldOut);
@@ -186,7 +175,7 @@ impl Walk {
 
     /// Deletes a batch of the rows that record who already got this mailing. Returns whether none
     /// is left.
-    fn forget<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+    fn forget(&self, draft: &mut Draft<'_>) -> bool {
         let id = self.mailing.id;
         let stored = draft.rows_before::<Recipient>((id, UserId::new(0)), LOOKED_AT_MAX);
         let written = draft.written::<Recipient>().map(|(_, row)| row.key());

@@ -12,7 +12,7 @@ use crate::order::row::Order;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
+use crate::view::View as _;
 
 impl Rule for OrderAnnotate {
     const SINCE: Level = Feature::OrderNotes.level();
@@ -25,7 +25,7 @@ impl Rule for OrderAnnotate {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let Actor::User { id: author, .. } = actor else {
             return Err(Refusal::PermissionDenied);
         };

@@ -10,7 +10,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 /// An order without a concern is unchanged. An open withdrawal cannot be acknowledged.
 impl Rule for OrdersAcknowledge {
@@ -24,7 +23,7 @@ impl Rule for OrdersAcknowledge {
         self.ids.iter().take(Self::MAX).copied().map(Touch::Order).collect()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::check().range("/order_ids", self.ids.len(), 1..=Self::MAX).refuse()?;
         let orders = self.ids.iter().map(|id| load(draft, *id)).collect::<Result<Vec<_>, _>>()?;
         for mut order in orders {

@@ -20,7 +20,6 @@ use crate::payment::{deposit, mismatch, state};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::shop::row::Shop;
-use crate::view::View;
 
 impl Rule for OrderAddressSet {
     const SINCE: Level = Level::SECOND;
@@ -37,7 +36,7 @@ impl Rule for OrderAddressSet {
         self.address.sealed()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_fits(Some(&self.address))?;
         let (mut order, is_own) = reachable(draft, actor, self.id)?;
         if order.customer != self.customer {
@@ -109,11 +108,7 @@ impl Rule for OrderAddressSet {
 /// transfers and the order awaits payment, is binding, still lacks money and is not paid in the
 /// other shop. Does nothing without `Feature::Transfers`. `is_first` selects the first request for
 /// payment; otherwise the mail says that the total has changed.
-pub(super) fn ask_for_transfer<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    is_first: bool,
-) {
+pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_first: bool) {
     let status = order.status;
     let takes_transfers =
         draft.get::<Shop>(()).is_some_and(|it| it.profile.payment_instructions.is_some());
@@ -137,8 +132,8 @@ pub(super) fn ask_for_transfer<V: View>(
 /// Updates the shipping fee, tax and total of an unpaid order for its new address, discarding its
 /// payment method if the total changes. A paid order keeps its amounts, and a different fee is
 /// refused if the buyer, not staff, makes the change (`is_own`).
-fn follow_fee<V: View>(
-    draft: &mut Draft<'_, V>,
+fn follow_fee(
+    draft: &mut Draft<'_>,
     order: &mut Order,
     new: &Destination,
     is_own: bool,

@@ -30,7 +30,6 @@ use crate::shop::row::Shop;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{PoolId, Usage};
 use crate::user::row::User;
-use crate::view::View;
 use crate::waitlist::queue as waitlist;
 use crate::waitlist::row::WaitlistEntry;
 
@@ -51,7 +50,7 @@ impl Rule for OrderCreate {
         self.address.as_ref().and_then(ShipTo::sealed)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         create(draft, user(actor)?, self)
     }
 }
@@ -73,17 +72,14 @@ impl Rule for OrderCreateFor {
         self.order.sealed()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_active(draft, self.customer)?;
         create(draft, self.customer, &self.order)
     }
 }
 
 /// Refuses an order that staff place for a blocked or erased customer.
-pub(super) fn require_active<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-) -> Result<(), Refusal> {
+pub(super) fn require_active(draft: &mut Draft<'_>, customer: UserId) -> Result<(), Refusal> {
     let is_active = draft.get::<User>(customer).is_none_or(|customer| customer.is_active());
     field::require(is_active, "/customer_id", "blocked")
 }
@@ -116,19 +112,15 @@ impl ResolvedLine {
 
 /// Places an unpaid order that holds units for the customer, or returns the refusal of the first
 /// check that fails.
-fn create<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    command: &OrderCreate,
-) -> Result<Done, Refusal> {
+fn create(draft: &mut Draft<'_>, customer: UserId, command: &OrderCreate) -> Result<Done, Refusal> {
     create_at(draft, customer, command, Source::Direct, None, false)
 }
 
 /// Validates and places an order that holds units for the customer. `draw_place` is the place in
 /// the draw that won the order, if any. With `is_reservation`, the order does not bind the buyer
 /// until they commit to it.
-pub(crate) fn create_at<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn create_at(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
     source: Source,
@@ -179,11 +171,7 @@ pub(crate) fn create_at<V: View>(
 
 /// Returns the product's current details that a new order line keeps a copy of, such as the SKU,
 /// options, shipping terms and tax rate. The tax rate defaults to the shop's.
-pub(super) fn terms_of<V: View>(
-    draft: &mut Draft<'_, V>,
-    product: &Product,
-    sale: Option<&Sale>,
-) -> LineExtra {
+pub(super) fn terms_of(draft: &mut Draft<'_>, product: &Product, sale: Option<&Sale>) -> LineExtra {
     let of_shop = || draft.get::<Shop>(())?.profile.tax_basis_points;
     LineExtra {
         no_shipping: product.no_shipping,
@@ -201,8 +189,8 @@ pub(super) fn terms_of<V: View>(
 
 /// Runs the checks of [`create`] without placing the order. Returns the first refusal, or `None` if
 /// they pass.
-pub(crate) fn refusal<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn refusal(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
 ) -> Option<Refusal> {
@@ -228,8 +216,8 @@ pub(crate) fn sums(lines: &[RequestedLine]) -> Vec<(PoolId, u32)> {
 
 /// Loads the product of a pool, and its sale if it has one. Refuses a target that is missing, a
 /// draft, or a parent of variants.
-pub(crate) fn target<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn target(
+    draft: &mut Draft<'_>,
     target: PoolId,
 ) -> Result<(Arc<Product>, Option<Arc<Sale>>), Refusal> {
     let (product, sale, kind) = match target {
@@ -252,8 +240,8 @@ pub(crate) fn target<V: View>(
 
 /// Validates the fields, the targets and the address, then sums the lines per pool. Returns the
 /// lines and the address to store.
-fn resolve_lines<V: View>(
-    draft: &mut Draft<'_, V>,
+fn resolve_lines(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
 ) -> Result<(Vec<ResolvedLine>, Option<Destination>), Refusal> {
@@ -283,8 +271,8 @@ fn resolve_lines<V: View>(
 
 /// Checks whether the customer may order these lines now, and returns the order's terms. Each check
 /// covers all lines before the next one starts.
-fn check<V: View>(
-    draft: &mut Draft<'_, V>,
+fn check(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
     wanted: &[ResolvedLine],
@@ -353,8 +341,8 @@ fn check<V: View>(
 
 /// Refuses if any product is discontinued, any sale is paused, not yet open or over, or the shop is
 /// closed, checked in that order. Every path to an order or a waitlist entry goes through here.
-pub(crate) fn require_open<'a, V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require_open<'a>(
+    draft: &mut Draft<'_>,
     offers: &(impl Iterator<Item = (&'a Product, Option<&'a Sale>)> + Clone),
 ) -> Result<(), Refusal> {
     let now = draft.now();
@@ -408,8 +396,8 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
 /// Refuses if the buyer already has an unpaid order on one of `sales`, has `pending_max` unpaid
 /// orders (`None` is no limit), or would exceed a sale's limit per customer. Each sale comes with
 /// the quantity ordered.
-pub(super) fn check_customer<'a, V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn check_customer<'a>(
+    draft: &mut Draft<'_>,
     buyer: Buyer,
     pending_max: Option<u32>,
     sales: &(impl Iterator<Item = (&'a Sale, u32)> + Clone),
@@ -428,8 +416,8 @@ pub(super) fn check_customer<'a, V: View>(
 }
 
 /// Refuses with `already_holding` if the customer has an unpaid order on the sale.
-pub(crate) fn require_no_hold<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require_no_hold(
+    draft: &mut Draft<'_>,
     customer: UserId,
     sale: &Sale,
 ) -> Result<(), Refusal> {
@@ -441,8 +429,8 @@ pub(crate) fn require_no_hold<V: View>(
 
 /// Refuses with `limit_reached` if `quantity` more units would exceed the limit for the buyer's
 /// account or for one of their identities. The refusal reveals only the usage of their own account.
-pub(crate) fn require_within_limit<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require_within_limit(
+    draft: &mut Draft<'_>,
     buyer: Buyer,
     sale: &Sale,
     quantity: u32,
@@ -456,12 +444,12 @@ pub(crate) fn require_within_limit<V: View>(
 
 /// Returns how many more units a buyer may order under the sale's limit per customer, going by the
 /// highest usage among their account and their identities, such as their mailbox.
-pub(crate) fn allowance<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer, sale: &Sale) -> u32 {
+pub(crate) fn allowance(draft: &mut Draft<'_>, buyer: Buyer, sale: &Sale) -> u32 {
     let own = used(draft, buyer.id, sale);
     let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(own, u64::max);
     sale.per_customer_limit.saturating_sub(most.try_into().unwrap_or(u32::MAX))
 }
 
-fn used<V: View>(draft: &mut Draft<'_, V>, customer: UserId, sale: &Sale) -> u64 {
+fn used(draft: &mut Draft<'_>, customer: UserId, sale: &Sale) -> u64 {
     draft.get::<Usage>((sale.whole(), customer)).map_or(0, |usage| usage.used)
 }

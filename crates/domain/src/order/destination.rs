@@ -10,7 +10,6 @@ use crate::kernel::id::UserId;
 use crate::kernel::value::{CountryCode, Money, SEALED_BYTES_MAX, Sealed};
 use crate::outcome::{Kind, Refusal};
 use crate::shop::row::Shop;
-use crate::view::View;
 
 /// An address that a command sent or named.
 pub(crate) struct Destination {
@@ -22,8 +21,8 @@ pub(crate) struct Destination {
 impl Destination {
     /// Resolves a command's address to a destination, loading a saved address if needed. Returns
     /// `None` if the command has no address, or the address is to follow later.
-    pub(crate) fn of<V: View>(
-        draft: &mut Draft<'_, V>,
+    pub(crate) fn of(
+        draft: &mut Draft<'_>,
         customer: UserId,
         address: Option<&ShipTo>,
     ) -> Result<Option<Self>, Refusal> {
@@ -42,15 +41,15 @@ impl Destination {
 
     /// Returns the tax rate, in basis points, of the shipping rule for this destination's country.
     /// Returns `None` if the country is unknown or has no rate of its own.
-    pub(super) fn tax<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<u16> {
+    pub(super) fn tax(&self, draft: &mut Draft<'_>) -> Option<u16> {
         draft.get::<Shop>(())?.profile.shipping_tax_of(self.country?)
     }
 
     /// Returns the shipping fee to this destination for goods worth `subtotal`, or refuses if they
     /// cannot be shipped there.
-    pub(crate) fn fee<V: View>(
+    pub(crate) fn fee(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         subtotal: Money,
     ) -> Result<ShippingFee, Refusal> {
         let Some(shop) = draft.get::<Shop>(()) else { return Ok(ShippingFee::default()) };
@@ -61,8 +60,8 @@ impl Destination {
 /// Returns the country whose tax applies to an order: the parcel's destination if its shipping rule
 /// has its own rate or the shop has no country, and otherwise the shop's country. Returns `None` if
 /// neither is known, or below feature level 4.
-pub(super) fn tax_country<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn tax_country(
+    draft: &mut Draft<'_>,
     parcel: Option<&Destination>,
 ) -> Option<CountryCode> {
     let (there, shop) = (parcel.and_then(|it| it.country), draft.get::<Shop>(()));

@@ -26,7 +26,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::movements::{Cause, free_units_of, pool_of, shift, transfer};
 use crate::stock::row::{PoolId, Reason};
-use crate::view::View;
 
 impl Rule for OrderExchange {
     const SINCE: Level = Feature::ReturnsAndExchanges.level();
@@ -39,7 +38,7 @@ impl Rule for OrderExchange {
         vec![Touch::Order(self.id), Touch::Units(self.to, self.quantity.into())]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let quantity = self.quantity;
         field::check().quantity("/quantity", quantity).refuse()?;
         let mut order = load(draft, self.id)?;
@@ -99,11 +98,7 @@ impl Rule for OrderExchange {
 /// Returns a copy of the line `old` for the variant that `to` names, from the same sale if that
 /// sale offers the variant. Refuses unless `to` is another variant of the same product, has the
 /// same price, and is not discontinued.
-fn other_variant<V: View>(
-    draft: &mut Draft<'_, V>,
-    old: &Line,
-    to: PoolId,
-) -> Result<Line, Refusal> {
+fn other_variant(draft: &mut Draft<'_>, old: &Line, to: PoolId) -> Result<Line, Refusal> {
     let whole = old.extra.parent_sale.and_then(|id| draft.get::<Sale>(id));
     let siblings = whole.iter().flat_map(|whole| &whole.extra.variants);
     let siblings: Vec<Arc<Sale>> = siblings.filter_map(|id| draft.get::<Sale>(*id)).collect();
@@ -140,7 +135,7 @@ fn other_variant<V: View>(
     Ok(Line { pool, product: product.id, extra, ..old.clone() })
 }
 
-fn price_now<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> Option<Money> {
+fn price_now(draft: &mut Draft<'_>, pool: PoolId) -> Option<Money> {
     match pool {
         PoolId::Sale(id) => draft.get::<Sale>(id).map(|sale| sale.price),
         PoolId::Product(id) => draft.get::<Product>(id).map(|product| product.price),
@@ -173,11 +168,7 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
 /// Returns the pool from which `quantity` units for `pool` can be taken, without taking them.
 /// Refuses if the shop is closed, too few units are available, or anybody is on the waitlist, which
 /// is served first.
-fn require_free<V: View>(
-    draft: &mut Draft<'_, V>,
-    pool: PoolId,
-    quantity: u32,
-) -> Result<PoolId, Refusal> {
+fn require_free(draft: &mut Draft<'_>, pool: PoolId, quantity: u32) -> Result<PoolId, Refusal> {
     if restore::is_closed(draft) {
         return Err(Refusal::ShopClosed);
     }

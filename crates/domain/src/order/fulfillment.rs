@@ -28,7 +28,6 @@ use crate::payment::state;
 use crate::permission::{Needs, may, user};
 use crate::rule::{Rule, Touch};
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// Cancels an order that is unpaid or not yet shipped, and refunds what is left of its payment.
 impl Rule for OrderCancel {
@@ -40,7 +39,7 @@ impl Rule for OrderCancel {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         cancel(draft, actor, self.id, true)
     }
 }
@@ -56,13 +55,13 @@ impl Rule for OrderCancelWithRestock {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         cancel(draft, actor, self.id, self.restock)
     }
 }
 
-fn cancel<V: View>(
-    draft: &mut Draft<'_, V>,
+fn cancel(
+    draft: &mut Draft<'_>,
     actor: Actor,
     id: OrderId,
     restock: bool,
@@ -119,7 +118,7 @@ impl Rule for OrderShip {
         Level::second_if(self.carrier.is_some())
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut order = load(draft, self.id)?;
         if order.status == Status::Paid && order.has_open_withdrawal() {
@@ -150,7 +149,7 @@ impl Rule for OrderDeliver {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let order = load(draft, self.id)?;
         if late_delivery::is_possible(draft, &order) {
             return Ok(done(late_delivery::report(draft, order)));
@@ -180,7 +179,7 @@ impl Rule for OrderConfirm {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load_own(draft, user(actor)?, self.id)?;
         require_status(&order, Status::Delivered)?;
         if period::is_offered(draft, &order) {
@@ -194,8 +193,8 @@ impl Rule for OrderConfirm {
 /// Replaces an order's tracking number, carrier or both, and mails the buyer if the parcel is in
 /// transit. If only a timer had marked it as shipped, restarts the delivery timer. Repeating the
 /// same values changes nothing.
-fn correct_shipment<V: View>(
-    draft: &mut Draft<'_, V>,
+fn correct_shipment(
+    draft: &mut Draft<'_>,
     mut order: Order,
     command: &OrderShip,
 ) -> Result<Done, Refusal> {

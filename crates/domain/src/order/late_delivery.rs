@@ -14,12 +14,11 @@ use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent};
 use crate::kernel::feature::Feature;
 use crate::user::row::{User, UserStatus};
-use crate::view::View;
 
 /// Checks whether a delivery can still be reported: the order has moved on from `Shipping` without
 /// a report of its arrival, it has units left, and its customer was not erased. Always false
 /// without `Feature::LateDeliveries`.
-pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(super) fn is_possible(draft: &mut Draft<'_>, order: &Order) -> bool {
     let before_return = order.extra.before_return.map(|it| (it.status, it.is_assumed));
     let stage = before_return.unwrap_or((order.status, order.extra.is_assumed));
     let is_unreported = stage == (Status::Delivered, true)
@@ -37,7 +36,7 @@ pub(super) fn is_possible<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> b
 /// shortening them, publishes an event, and mails the buyer. Reopens an order that a timer had
 /// confirmed. An order with an open return request keeps its status, and its buyer gets no delivery
 /// mail.
-pub(super) fn report<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(super) fn report(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     order.extra.is_confirmed_unreported = false;
     let mut arrived = Order { status: Status::Delivered, entered_at: draft.now(), ..order.clone() };
     arrived.extra.is_assumed = false;

@@ -23,7 +23,6 @@ use crate::person::limit as person;
 use crate::seeded::orders as seeded;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{Reason, Usage};
-use crate::view::View;
 use crate::waitlist::queue as waitlist;
 
 /// An order that was paid in the other shop counts as confirmed after 30 days.
@@ -32,7 +31,7 @@ const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
 /// Returns how long the order stays in its status before a timer advances it, or `None` if no timer
 /// applies. An order without a parcel has no shipping timer, but gets the later timers once staff
 /// have marked it as shipped.
-pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
+pub(super) fn stay_ms(draft: &mut Draft<'_>, order: &Order) -> Option<i64> {
     if order.is_paid_elsewhere() {
         return (order.status == Status::Paid).then_some(ELSEWHERE_MS);
     }
@@ -48,7 +47,7 @@ pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Optio
         .filter(|_| !(is_parcel_step && has_no_parcel))
 }
 
-pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(crate) fn expire(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::Unpaid);
     release_units(draft, &mut order, Reason::Release);
     state::cancel(draft, &mut order);
@@ -57,7 +56,7 @@ pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc
 
 /// Moves an unpaid order to `PaymentFailed` because its payment was refused, and releases its
 /// units.
-pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(crate) fn fail(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::PaymentRefused);
     release_units(draft, &mut order, Reason::Release);
     transition(draft, order, Status::PaymentFailed)
@@ -65,7 +64,7 @@ pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
 
 /// Cancels an order that was marked as paid although the money never arrived. Releases its units,
 /// clears its payment time, records staff as the cause, publishes the event and notifies the buyer.
-pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(crate) fn cancel_as_unpaid(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::ByStaff);
     release_units(draft, &mut order, Reason::Cancel);
     let mut order = Arc::unwrap_or_clone(transition(draft, order, Status::Canceled));
@@ -75,7 +74,7 @@ pub(crate) fn cancel_as_unpaid<V: View>(draft: &mut Draft<'_, V>, mut order: Ord
 }
 
 /// Marks an unpaid order as paid, and turns its held units into sold units.
-pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
+pub(crate) fn pay(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
         change_usage(draft, &order, line, 0);
@@ -86,7 +85,7 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
 
 /// Marks an order with a total of 0 as paid, once its buyer has committed and given any required
 /// address. Returns any other order unchanged.
-pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
+pub(super) fn pay_if_free(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Order> {
     let external = order.payment.extra.external.as_ref();
     let needs_link =
         external.is_some_and(|it| !it.links.is_empty() || !draft.has(Feature::ComparedStates));
@@ -104,7 +103,7 @@ pub(super) fn pay_if_free<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) 
 
 /// Releases all of the order's remaining held or sold units. `reason` determines whether they
 /// return to stock or are scrapped.
-pub(super) fn release_units<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, reason: Reason) {
+pub(super) fn release_units(draft: &mut Draft<'_>, order: &mut Order, reason: Reason) {
     let units: Vec<u32> = order.lines.iter().map(Line::units_left).collect();
     release(draft, order, &units, reason);
 }
@@ -112,12 +111,7 @@ pub(super) fn release_units<V: View>(draft: &mut Draft<'_, V>, order: &mut Order
 /// Releases `units[i]` held or sold units of line `i`, to stock or scrap depending on `reason`, so
 /// that they no longer count towards the customer's limit. Also updates the refunded quantities and
 /// draw places, and marks an affected shipping label as outdated. The caller writes the order.
-pub(super) fn release<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    units: &[u32],
-    reason: Reason,
-) {
+pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], reason: Reason) {
     if label::concerns(draft, order, units) {
         label::outdate(draft, order);
     }
@@ -140,12 +134,7 @@ pub(super) fn release<V: View>(
 /// Subtracts `given_back` from the units that count towards the customer's limit in the line's
 /// sale, and stops recording this order as their unpaid order there. Does nothing for a line
 /// outside a sale.
-pub(super) fn change_usage<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    line: &Line,
-    given_back: u64,
-) {
+pub(super) fn change_usage(draft: &mut Draft<'_>, order: &Order, line: &Line, given_back: u64) {
     let Some(sale) = line.whole_sale() else { return };
     let usage = draft.get::<Usage>((sale, order.customer));
     let mut usage = *usage.expect("S5: an order on a sale wrote its customer's usage");
@@ -162,11 +151,7 @@ pub(super) fn change_usage<V: View>(
 
 /// Moves the order to the status `to` and writes it, setting its next timer, publishing the event
 /// and notifying the buyer. This is `enter` for a status that is known, not assumed by a timer.
-pub(crate) fn transition<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: Order,
-    to: Status,
-) -> Arc<Order> {
+pub(crate) fn transition(draft: &mut Draft<'_>, order: Order, to: Status) -> Arc<Order> {
     enter(draft, order, to, false)
 }
 
@@ -174,8 +159,8 @@ pub(crate) fn transition<V: View>(
 /// buyer. `is_assumed` means that a timer set the status, and nobody reported it. An order that is
 /// canceled or ends unpaid gives back its use of an access code, and leftover transferred money
 /// becomes owed to the buyer.
-pub(super) fn enter<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn enter(
+    draft: &mut Draft<'_>,
     mut order: Order,
     to: Status,
     is_assumed: bool,
@@ -224,19 +209,15 @@ pub(super) fn enter<V: View>(
 }
 
 /// Writes an order that changed without entering a new status, and publishes the event.
-pub(super) fn amend<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: Order,
-    what: OrderEvent,
-) -> Arc<Order> {
+pub(super) fn amend(draft: &mut Draft<'_>, order: Order, what: OrderEvent) -> Arc<Order> {
     draft.publish(Event::OrderChanged { order: order.id, status: order.status, what });
     draft.put(order)
 }
 
 /// Loads an order that the actor may act on. The bool says whether it is their own. Staff may act
 /// on any order.
-pub(super) fn reachable<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn reachable(
+    draft: &mut Draft<'_>,
     actor: Actor,
     id: OrderId,
 ) -> Result<(Order, bool), Refusal> {
@@ -252,13 +233,13 @@ pub(super) fn require_status(order: &Order, wanted: Status) -> Result<(), Refusa
 }
 
 /// Loads an order without checking who owns it. Refuses if it is not found.
-pub(crate) fn load<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> Result<Order, Refusal> {
+pub(crate) fn load(draft: &mut Draft<'_>, id: OrderId) -> Result<Order, Refusal> {
     find(draft, id, |_| true)
 }
 
 /// Loads an order of this customer. Another customer's order is refused as not found.
-pub(crate) fn load_own<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn load_own(
+    draft: &mut Draft<'_>,
     customer: UserId,
     id: OrderId,
 ) -> Result<Order, Refusal> {
@@ -267,8 +248,8 @@ pub(crate) fn load_own<V: View>(
 
 /// Loads an order, if `may_see` accepts its owner. Any other order is refused as if it did not
 /// exist.
-pub(crate) fn find<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn find(
+    draft: &mut Draft<'_>,
     id: OrderId,
     may_see: impl Fn(UserId) -> bool,
 ) -> Result<Order, Refusal> {

@@ -11,17 +11,11 @@ use crate::payment::review;
 use crate::product::row::Product;
 use crate::seeded::orders as seeded;
 use crate::stock::row::PoolId;
-use crate::view::View;
 
 /// Cancels an unpaid order of a sale that is called off, or refunds the sale's units that are still
 /// with the shop. Units that have left are marked, so that their buyer is told. Returns whether there
 /// was anything to do.
-pub(crate) fn call_off<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    sale: PoolId,
-    reason: &str,
-) -> bool {
+pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reason: &str) -> bool {
     if !order.is_unshipped() && (!draft.has(Feature::LinesApart) || seeded::skips_shipped_orders())
     {
         return false;
@@ -50,17 +44,13 @@ pub(crate) fn call_off<V: View>(
 /// Requests an order's failed refunds again, publishes the events, and closes its `RefundFailed`
 /// review if nothing is left to retry. Returns whether it requested any refund. Does nothing if the
 /// order would then have more than `REFUNDS_MAX` refunds.
-pub(crate) fn retry_refunds<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(crate) fn retry_refunds(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }
 
 /// Updates the order's line from `pool` to its product's first shipping day, unless its units
 /// have left. Returns whether the day changed.
-pub(crate) fn follow_ships_from<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    pool: PoolId,
-) -> bool {
+pub(crate) fn follow_ships_from(draft: &mut Draft<'_>, order: &Order, pool: PoolId) -> bool {
     let waits = |line: &Line| line.pool == pool && order.is_outstanding(line);
     let is_open =
         order.is_unshipped() || (draft.has(Feature::LinesApart) && order.lines.iter().any(waits));
@@ -79,11 +69,7 @@ pub(crate) fn follow_ships_from<V: View>(
 /// Extends the cancellation deadline of an unshipped order's line from `pool` to the product's
 /// current `cancel_until`, if that is later, or removes it if the product has none. Returns whether
 /// the deadline changed.
-pub(crate) fn follow_cancel_until<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    pool: PoolId,
-) -> bool {
+pub(crate) fn follow_cancel_until(draft: &mut Draft<'_>, order: &Order, pool: PoolId) -> bool {
     let mut order = if order.is_unshipped() { order.clone() } else { return false };
     let Some(line) = order.lines.iter_mut().find(|line| line.pool == pool) else { return false };
     let until = draft.get::<Product>(line.product).and_then(|product| product.extra.cancel_until);

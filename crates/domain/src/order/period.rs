@@ -9,7 +9,6 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::shop::row::Shop;
 use crate::shop::zone::ZoneOffsets;
-use crate::view::View;
 
 const DAY_MS: i64 = 24 * 3_600_000;
 /// The offset of the time zone in which a day ends last.
@@ -17,14 +16,14 @@ const WESTERNMOST_MS: i64 = -12 * 3_600_000;
 
 /// Returns whether the shop lets buyers declare a legal withdrawal from a purchase, or did when the
 /// order was placed.
-pub(super) fn is_offered<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(super) fn is_offered(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.extra.offers_withdrawal || draft.get::<Shop>(()).is_some_and(|it| it.profile.withdrawal)
 }
 
 /// Records the withdrawal period of a delivered order, if withdrawal is offered, and extends the
 /// order's timer to the end of that period. The timer never moves to an earlier time. Does nothing
 /// in any other status, or without `Feature::LegalPeriods`.
-pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(super) fn apply(draft: &mut Draft<'_>, order: &mut Order) {
     if order.status == Status::Delivered
         && draft.has(Feature::LegalPeriods)
         && is_offered(draft, order)
@@ -39,8 +38,8 @@ pub(super) fn apply<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
 /// Returns when the legal withdrawal period ends for an order that arrived at `arrived_at`:
 /// normally at the shop's midnight after the last day of the return window. It never ends before
 /// the order's timer `due_at`.
-pub(super) fn end<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn end(
+    draft: &mut Draft<'_>,
     order: &Order,
     arrived_at: Millis,
     due_at: Option<Millis>,

@@ -23,7 +23,6 @@ use crate::settings::row::SettingsExtra;
 use crate::shop::row::Shop;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
-use crate::view::View;
 use crate::waitlist::queue as waitlist;
 use crate::wishlist::row::WishlistItem;
 
@@ -54,7 +53,7 @@ pub(super) struct Placement {
 /// Writes a validated order and holds its units, which must be available. Takes a use of its access
 /// code, and removes the matching wishlist items and waitlist entries. A free order may be paid at
 /// once, and if the shop takes bank transfers, the buyer may be mailed instructions.
-pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> Arc<Order> {
+pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     let Placement {
         id,
         customer,
@@ -148,7 +147,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
 
 /// Moves a line's units from available to held. In a sale, also counts them towards the customer's
 /// limit, and records `order` as their unpaid order there.
-fn hold<V: View>(draft: &mut Draft<'_, V>, order: OrderId, customer: UserId, line: &Line) {
+fn hold(draft: &mut Draft<'_>, order: OrderId, customer: UserId, line: &Line) {
     let quantity = u64::from(line.quantity);
     shift(draft, line.pool, Reason::Hold, quantity, Cause::line(order, line));
     places::hold(draft, line);

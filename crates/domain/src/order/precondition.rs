@@ -5,14 +5,14 @@ use crate::draft::Draft;
 use crate::kernel::actor::{Actor, Role};
 use crate::outcome::Refusal;
 use crate::rule::Touch;
-use crate::view::View;
+use crate::view::View as _;
 
 /// Refuses with `VersionMismatch` if the command's order is no longer at `if_version`.
 ///
 /// Timers run before the command, in the same log entry, and may write the order. The sender cannot
 /// have seen that, so it counts as a change only if it gave the order another status.
-pub(crate) fn require<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require(
+    draft: &mut Draft<'_>,
     actor: Actor,
     if_version: Option<u64>,
     touches: &[Touch],

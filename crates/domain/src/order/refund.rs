@@ -23,7 +23,6 @@ use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::seeded::orders as seeded;
 use crate::stock::row::{PoolId, Reason};
-use crate::view::View;
 
 impl Rule for OrderRefund {
     fn needs(&self) -> Needs {
@@ -38,7 +37,7 @@ impl Rule for OrderRefund {
         Level::second_if(is_partial(self) || self.reason.is_some())
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_fields(self)?;
         let order = load(draft, self.id)?;
         let is_retry = !order.status.is_sold() && !is_partial(self);
@@ -69,8 +68,8 @@ pub(super) fn require_lines(lines: &[RequestedLine]) -> Result<(), Refusal> {
     })
 }
 
-fn refund<V: View>(
-    draft: &mut Draft<'_, V>,
+fn refund(
+    draft: &mut Draft<'_>,
     actor: Actor,
     mut order: Order,
     command: &OrderRefund,
@@ -222,8 +221,8 @@ pub(super) fn price_of(order: &Order, units: &[u32]) -> i64 {
 
 /// Cancels an order that has not arrived, or marks one that has as returned, and refunds `amount`.
 /// Its remaining units return to stock or are scrapped, as `movement` says.
-pub(super) fn end<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn end(
+    draft: &mut Draft<'_>,
     mut order: Order,
     amount: i64,
     movement: Reason,
@@ -262,7 +261,7 @@ pub(super) struct PartialRefund {
 impl PartialRefund {
     /// Carries out a refund: releases its units, requests the repayment, and notifies the customer.
     /// The caller writes the order.
-    pub(super) fn apply<V: View>(self, draft: &mut Draft<'_, V>, order: &mut Order) {
+    pub(super) fn apply(self, draft: &mut Draft<'_>, order: &mut Order) {
         let Self { units, scrapped, amount, movement, reason, note } = self;
         let lines = order.lines.iter().zip(&units).filter(|(_, quantity)| **quantity > 0);
         let lines: Vec<_> = lines.map(|(line, quantity)| EventLine::of(line, *quantity)).collect();
@@ -298,8 +297,8 @@ impl PartialRefund {
 /// Refunds and ends a whole order, by the rule of feature level 1. Its units return to stock, or
 /// are scrapped if they were delivered and `restock` is false. Refuses unless the order is `Paid`,
 /// `Delivered` or `ReturnRequested`, and its total is within the actor's refund limit.
-fn refund_at_level_1<V: View>(
-    draft: &mut Draft<'_, V>,
+fn refund_at_level_1(
+    draft: &mut Draft<'_>,
     actor: Actor,
     order: Order,
     command: &OrderRefund,
@@ -319,8 +318,8 @@ fn refund_at_level_1<V: View>(
 
 /// Refuses with `refund_limit_exceeded` if refunding `amount` more would exceed the actor's limit.
 /// From feature level 2 on, every staff command that refunds money calls this.
-pub(crate) fn require_within_limit<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require_within_limit(
+    draft: &mut Draft<'_>,
     actor: Actor,
     order: &Order,
     amount: i64,
@@ -332,7 +331,7 @@ pub(crate) fn require_within_limit<V: View>(
     exceeded.map_or(Ok(()), |limit| Err(Refusal::RefundLimit { limit }))
 }
 
-fn limit_of<V: View>(draft: &mut Draft<'_, V>, actor: Actor) -> Option<i64> {
+fn limit_of(draft: &mut Draft<'_>, actor: Actor) -> Option<i64> {
     draft
         .settings()
         .refund_limit

@@ -36,7 +36,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::movements::{Cause, pool_of, transfer};
 use crate::stock::row::{PoolId, Reason};
-use crate::view::View;
 
 impl Rule for OrderReinstate {
     const SINCE: Level = Level::SECOND;
@@ -49,7 +48,7 @@ impl Rule for OrderReinstate {
         vec![Touch::Reinstatement(self.expired)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let mut expired = load(draft, self.expired)?;
         let is_paid = if draft.has(Feature::ComparedStates) {
             expired.payment.extra.external.as_ref().is_some_and(|it| it.has_flagged_payment())
@@ -102,8 +101,8 @@ fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
 /// money taken out of the ended order, which is credited to the new one. The new order never has
 /// its checkout in the other shop, because the money is here. The caller must write the returned
 /// order.
-pub(crate) fn place_with_money<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn place_with_money(
+    draft: &mut Draft<'_>,
     ended: Order,
     id: OrderId,
     offers: &[Offer],
@@ -124,8 +123,8 @@ pub(crate) fn place_with_money<V: View>(
 /// sale of each of its lines. Refuses if the order was reinstated already, `id` is in use, one of
 /// its sales was called off, or a new order would be refused, for example for lack of stock or
 /// because of the customer's limits.
-pub(crate) fn offers<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn offers(
+    draft: &mut Draft<'_>,
     ended: &Order,
     id: OrderId,
 ) -> Result<Vec<Offer>, Refusal> {
@@ -147,8 +146,8 @@ pub(crate) fn offers<V: View>(
 /// access code, and may mail the buyer. With `Feature::Mailings`, its lines get the current
 /// shipping days of their products in `offers`. A reservation that the buyer never committed to
 /// stays a reservation.
-pub(crate) fn place_again<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn place_again(
+    draft: &mut Draft<'_>,
     ended: &Order,
     id: OrderId,
     offers: &[Offer],
@@ -203,7 +202,7 @@ pub(crate) fn place_again<V: View>(
 
 /// Records on an order that has ended which order took its place, and publishes an event. If it was
 /// closed in the external shop, its draw places no longer count as closed there.
-pub(crate) fn link<V: View>(draft: &mut Draft<'_, V>, mut ended: Order, id: OrderId) {
+pub(crate) fn link(draft: &mut Draft<'_>, mut ended: Order, id: OrderId) {
     if ended.payment.was_closed_there() {
         places::count_closed_elsewhere(draft, &ended, -1);
     }
@@ -237,11 +236,7 @@ fn source_of(line: &Line, (product, sale): &Offer) -> PoolId {
 /// Refuses to reinstate `expired` if it would fail the checks of a new order, such as the
 /// customer's limits and the available stock. Its sales may have closed, but must not have been
 /// called off.
-fn check<V: View>(
-    draft: &mut Draft<'_, V>,
-    expired: &Order,
-    offers: &[Offer],
-) -> Result<(), Refusal> {
+fn check(draft: &mut Draft<'_>, expired: &Order, offers: &[Offer]) -> Result<(), Refusal> {
     require_active(draft, expired.customer)?;
     offers.iter().filter_map(|it| it.1.as_deref()).try_for_each(Sale::require_not_called_off)?;
     let open =

@@ -20,7 +20,6 @@ use crate::outcome::{Done, Refusal};
 use crate::payment::checkout::{require_address, require_idle, unpaid};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 use crate::waitlist::command::WaitlistJoin;
 use crate::waitlist::row::ReservingEntry;
 use crate::wishlist::command::WishlistOrder;
@@ -67,7 +66,7 @@ impl Rule for OrderReserve {
         self.0.sealed()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         create::create_at(draft, user(actor)?, &self.0, Source::Direct, None, true)
     }
 }
@@ -87,7 +86,7 @@ impl Rule for WishlistReserve {
         self.0.sealed()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         wishlist::order(draft, user(actor)?, &self.0, true)
     }
 }
@@ -107,7 +106,7 @@ impl Rule for WaitlistReserve {
         self.0.sealed()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let joined = self.0.decide(draft, actor)?;
         if let Done::WaitlistEntry { entry, .. } = &joined {
             draft.put(ReservingEntry { entry: entry.id });
@@ -128,7 +127,7 @@ impl Rule for OrderCommit {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let order = load_own(draft, user(actor)?, self.id)?;
         if order.status.is_sold() {
             return Ok(done(order));

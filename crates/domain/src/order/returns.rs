@@ -28,7 +28,6 @@ use crate::payment::state;
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// The buyer requests a return, between shipment and the end of the return window. At level 1, only
 /// after delivery.
@@ -41,7 +40,7 @@ impl Rule for OrderReturn {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         request(draft, actor, self.id, &[])
     }
 }
@@ -57,7 +56,7 @@ impl Rule for OrderReturnLines {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         field::require(!self.lines.is_empty(), "/lines", "required")?;
         require_lines(&self.lines)?;
         request(draft, actor, self.id, &self.lines)
@@ -66,8 +65,8 @@ impl Rule for OrderReturnLines {
 
 /// Opens the buyer's request to return the units in `lines`, or all returnable units if `lines` is
 /// empty. Refuses if the order is not returnable, or its return window has ended.
-fn request<V: View>(
-    draft: &mut Draft<'_, V>,
+fn request(
+    draft: &mut Draft<'_>,
     actor: Actor,
     id: OrderId,
     lines: &[RequestedLine],
@@ -94,7 +93,7 @@ fn request<V: View>(
 
 /// Moves the order to `ReturnRequested` and notifies the buyer. From feature level 2, saves the
 /// previous status, in case the return is rejected or withdrawn.
-fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+fn open(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     if draft.level() >= Level::SECOND {
         let Order { status, entered_at, due_at, .. } = order;
         let is_assumed = order.extra.is_assumed;
@@ -108,11 +107,7 @@ fn open<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
 /// Makes the order's return request cover the withdrawn `units` (one count per line), opens one if
 /// needed, and notifies the buyer. A line that is already being returned gets the larger of the two
 /// counts, not their sum. Final-sale lines are included too. A confirmed order is reopened.
-pub(super) fn include<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    units: &[u32],
-) -> Arc<Order> {
+pub(super) fn include(draft: &mut Draft<'_>, mut order: Order, units: &[u32]) -> Arc<Order> {
     let is_requested = order.status == Status::ReturnRequested;
     for (line, units) in order.lines.iter_mut().zip(units) {
         let announced = if is_requested { line.returning_units() } else { 0 };
@@ -130,7 +125,7 @@ pub(super) fn include<V: View>(
 /// Drops the order's return request if all its units have been refunded in another way, and
 /// restores the order's earlier status and deadline. A deadline that has passed becomes due at
 /// once. The caller must write the order.
-pub(super) fn end_if_empty<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(super) fn end_if_empty(draft: &mut Draft<'_>, order: &mut Order) {
     let is_empty = order.lines.iter().all(|line| line.returning_units() == 0);
     if is_empty && undo_request(draft, order).is_ok() {
         order.due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
@@ -147,7 +142,7 @@ impl Rule for ReturnReceive {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load(draft, self.id)?;
         require_status(&order, Status::ReturnRequested)?;
         let scrapped = narrow(&mut order, &self.extra.lines)?;
@@ -196,7 +191,7 @@ impl Rule for ReturnReject {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut order = load(draft, self.id)?;
         undo_request(draft, &mut order)?;
@@ -217,7 +212,7 @@ impl Rule for ReturnWithdraw {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load_own(draft, user(actor)?, self.id)?;
         undo_request(draft, &mut order)?;
         Ok(done(amend(draft, order, OrderEvent::ReturnWithdrawn)))
@@ -227,8 +222,8 @@ impl Rule for ReturnWithdraw {
 /// Accepts a return and refunds its units. `scrapped` says how many of each line to scrap, and
 /// `movement` whether the others are restocked. The order becomes `Returned` if everything came
 /// back. Otherwise it is confirmed, or resumes its earlier status if more can still be returned.
-pub(super) fn accept<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn accept(
+    draft: &mut Draft<'_>,
     mut order: Order,
     movement: Reason,
     scrapped: Vec<u32>,
@@ -266,7 +261,7 @@ fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
 }
 
 /// Restores the status and the deadline that the order had before its return was requested.
-fn undo_request<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) -> Result<(), Refusal> {
+fn undo_request(draft: &mut Draft<'_>, order: &mut Order) -> Result<(), Refusal> {
     require_status(order, Status::ReturnRequested)?;
     // Level 1 does not store the earlier deadline, so assume the latest possible one.
     let before = order.extra.before_return.take().unwrap_or_else(|| BeforeReturn {

@@ -11,15 +11,14 @@ use crate::payment::facts::RefundReason;
 use crate::payment::link::Ending;
 use crate::payment::refunds::refundable;
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// Cancels an unpaid order entirely, which may have to wait until its payment link in the external
 /// shop is closed. For a paid order, refunds and restocks `units` (one count per line), and ends
 /// the order if no units are left, unless it is already confirmed. The refund includes the shipping
 /// fee if this empties a parcel that has not shipped yet. `by` says whether the buyer or staff
 /// caused this. `note` is stored with the refund.
-pub(super) fn take_back<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn take_back(
+    draft: &mut Draft<'_>,
     mut order: Order,
     units: Vec<u32>,
     by: EndReason,

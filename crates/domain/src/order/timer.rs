@@ -16,14 +16,13 @@ use crate::payment::{closing, hold};
 use crate::product::row::Product;
 use crate::seeded::orders as seeded;
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// How long the shipping timer is put off, each time it finds that the order waits for staff.
 const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
 /// Handles an order whose timer is due: expires it, advances its status, or postpones the timer.
 /// Advancing a requested return accepts and refunds it. Panics if the order has already ended.
-pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
+pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
     catch_up(draft, id);
     let Some(order) = draft.get::<Order>(id).map(|row| (*row).clone()) else { return };
     if order.due_at.is_some_and(|at| draft.now() < at) {
@@ -83,7 +82,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
 /// Returns when the shipping timer should run again, if the order must not ship yet: it waits for
 /// staff, or it is a pre-order whose products' current shipping day has not come. Returns `None` if
 /// the order may ship now.
-fn shipping_put_off_until<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<Millis> {
+fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis> {
     let now = draft.now();
     let is_held = order.payment.extra.review.is_some() || order.has_open_withdrawal();
     let review = is_held.then(|| now.plus(REVIEW_WAIT_MS));

@@ -12,11 +12,11 @@ use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
 use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns up to `limit` unpaid orders on `pool` whose payment deadline has passed, oldest first.
 /// Skips orders that this decision has already written.
-pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize) -> Vec<OrderId> {
+pub(crate) fn overdue(draft: &Draft<'_>, pool: PoolId, limit: usize) -> Vec<OrderId> {
     let first = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let last = (pool, draft.now(), OrderId::new(u128::MAX));
     let most = limit.saturating_add(draft.written::<Order>().count());
@@ -25,7 +25,7 @@ pub(crate) fn overdue<V: View>(draft: &Draft<'_, V>, pool: PoolId, limit: usize)
 }
 
 /// Returns the pools that have unpaid orders.
-pub(crate) fn pools(view: &impl View) -> Vec<PoolId> {
+pub(crate) fn pools(view: &dyn RowSource) -> Vec<PoolId> {
     let end_of = |pool| (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
     let next = |from| view.scan::<HoldsDue>(from, last, 1).pop().map(|key| key.0);
@@ -36,7 +36,7 @@ pub(crate) fn pools(view: &impl View) -> Vec<PoolId> {
 /// Returns whether timers that are due by `now`, such as those of expiring orders and returns,
 /// might put units back into `pool`. Errs towards `true`, and is always `true` for a product's
 /// pool.
-pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bool {
+pub(crate) fn may_be_refilled(view: &dyn RowSource, pool: PoolId, now: Millis) -> bool {
     if matches!(pool, PoolId::Product(_)) {
         // A closing sale returns its leftover to the product, and so do expiring orders of a closed
         // sale.
@@ -55,7 +55,7 @@ pub(crate) fn may_be_refilled(view: &impl View, pool: PoolId, now: Millis) -> bo
 const OPEN_MAX: usize = 2_000;
 
 /// Returns whether a customer has an open order that the shop may have to reach them about.
-pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
+pub(crate) fn has_open(draft: &mut Draft<'_>, customer: UserId) -> bool {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
     let unpaid = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
@@ -70,7 +70,7 @@ pub(crate) fn has_open<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> b
 /// complete: the return window has passed since each of its sales closed, or since the payment for
 /// a line without a sale. False if one of its sales has no closing time, or without
 /// `Feature::LinesApart`. Lines with no units left are ignored.
-fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+fn is_over(draft: &mut Draft<'_>, order: &Order) -> bool {
     if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
         return false;
     }
@@ -87,7 +87,7 @@ fn is_over<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
 
 /// Returns whether the shop owes a customer money, counting the orders that this decision has
 /// already written.
-pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
+pub(crate) fn is_owed(draft: &Draft<'_>, customer: UserId) -> bool {
     let (first, last) = ((customer, OrderId::new(0)), (customer, OrderId::new(u128::MAX)));
     let mut written = draft.written::<Order>().map(|(_, order)| order);
     !draft.base().scan::<OwedByCustomer>(first, last, 1).is_empty()
@@ -96,11 +96,7 @@ pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
 
 /// Returns whether a customer has at least `limit` unpaid orders. From feature level 3 on, orders
 /// from a waitlist do not count.
-pub(crate) fn has_at_least<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    limit: u32,
-) -> bool {
+pub(crate) fn has_at_least(draft: &mut Draft<'_>, customer: UserId, limit: u32) -> bool {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let has_so_many = count(draft, customer, limit) >= limit;
     if !has_so_many || !draft.has(Feature::KeptPlaces) {
@@ -117,7 +113,7 @@ pub(crate) fn has_at_least<V: View>(
 }
 
 /// Returns how many unpaid orders a customer has, counted up to `limit`.
-fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize {
+fn count(draft: &Draft<'_>, customer: UserId, limit: usize) -> usize {
     let mine = |order: &Order| order.customer == customer && order.status == Status::PaymentPending;
     let (mut ended, mut begun) = (0usize, 0usize);
     for (before, now) in draft.written::<Order>() {
@@ -135,7 +131,7 @@ fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize
 
 /// Returns the orders of a customer that were unpaid before this decision, and those that it has
 /// written, whatever their status. An order can appear twice.
-pub(crate) fn of_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<Order>> {
+pub(crate) fn of_customer(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<Order>> {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
     let stored = draft.base().scan::<UnpaidOrders>(first, last, usize::MAX);

@@ -11,16 +11,11 @@ use crate::payment::link::Ending;
 use crate::payment::{closing, state};
 use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// Ends an unpaid order. If its payment link in the external shop may still be paid, this starts to
 /// close the link instead, and the order ends later. If staff caused that, its draw places are
 /// marked as blocked by staff at once.
-pub(super) fn begin<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    ending: Ending,
-) -> Arc<Order> {
+pub(super) fn begin(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Arc<Order> {
     if !closing::begin(draft, &mut order, ending) {
         return end(draft, order, ending);
     }
@@ -33,11 +28,7 @@ pub(super) fn begin<V: View>(
 /// Expires or cancels an unpaid order, as `ending` says, and cancels its pending payment. Its held
 /// units go back on sale, or are scrapped if `ending` has `restock: false`. The caller has already
 /// dealt with any payment link.
-pub(crate) fn end<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    ending: Ending,
-) -> Arc<Order> {
+pub(crate) fn end(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Arc<Order> {
     order.reason = Some(match ending {
         Ending::Unpaid => return expire(draft, order),
         Ending::ByCustomer { .. } => EndReason::ByCustomer,

@@ -27,7 +27,6 @@ use crate::outcome::{Done, Refusal};
 use crate::payment::refunds::{REFUNDS_MAX, refundable};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 impl Rule for OrderWithdraw {
     const SINCE: Level = Feature::Withdrawals.level();
@@ -44,7 +43,7 @@ impl Rule for OrderWithdraw {
         Some(&self.name)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         self.check()?;
         let order = load_own(draft, user(actor)?, self.id)?;
         let units = self.accepted_units(draft, &order)?;
@@ -60,9 +59,9 @@ impl OrderWithdraw {
 
     /// Returns how many units of each line the buyer withdraws from. Refuses if the order does not
     /// offer withdrawal, or does not have those units.
-    pub(super) fn accepted_units<V: View>(
+    pub(super) fn accepted_units(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         order: &Order,
     ) -> Result<Vec<u32>, Refusal> {
         if period::is_offered(draft, order) {
@@ -78,9 +77,9 @@ impl OrderWithdraw {
     /// an acknowledgement, except for a mere repeat once `Feature::LegalPeriods` is on. Publishes
     /// an event, and if staff entered the withdrawal, notes that in the report of any draw in which
     /// the units were won.
-    pub(super) fn record<V: View>(
+    pub(super) fn record(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         order: Order,
         units: Vec<u32>,
         at: Millis,
@@ -149,12 +148,7 @@ fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -
 /// returned stay so. Otherwise staff decide if the withdrawal is late or includes a final sale.
 /// Units that have left the shop must be returned. If none have left, they are refunded, except
 /// that staff decide if a shipping label may exist or the order has too many refunds.
-fn effect_of<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    units: &[u32],
-    at: Millis,
-) -> WithdrawalEffect {
+fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) -> WithdrawalEffect {
     let is_returning = order.status == Status::ReturnRequested;
     let stage = order.extra.before_return.map_or(order.status, |before| before.status);
     let mut end = order.extra.before_return.map_or(order.due_at, |before| before.due_at);
@@ -198,8 +192,8 @@ fn refund_for(order: &Order, units: &[u32]) -> i64 {
 }
 
 /// Refuses a withdrawal that staff record, if its immediate refund would exceed their refund limit.
-pub(super) fn require_refund_within_limit<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn require_refund_within_limit(
+    draft: &mut Draft<'_>,
     actor: Actor,
     order: &Order,
     units: &[u32],
@@ -212,8 +206,8 @@ pub(super) fn require_refund_within_limit<V: View>(
 /// Carries out the `effect` of a withdrawal on `units` (one count per line), and stores the order.
 /// That cancels the order, refunds the units, requests their return, or marks them for a decision
 /// by staff.
-fn apply<V: View>(
-    draft: &mut Draft<'_, V>,
+fn apply(
+    draft: &mut Draft<'_>,
     mut order: Order,
     units: Vec<u32>,
     effect: WithdrawalEffect,
@@ -255,7 +249,7 @@ impl Rule for WithdrawalDecide {
         vec![Touch::Order(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut order = load(draft, self.id)?;
         if !order.has_open_withdrawal() {

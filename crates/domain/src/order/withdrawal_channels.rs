@@ -15,7 +15,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::user::find::by_email;
-use crate::view::View;
 
 /// How far the clock of the sender may be ahead.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
@@ -36,7 +35,7 @@ impl Rule for WithdrawalRecord {
         Some(&self.statement.name)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (statement, now) = (&self.statement, draft.now());
         statement.check()?;
         let (order, at) = (load(draft, statement.id)?, self.received_at.unwrap_or(now));
@@ -67,7 +66,7 @@ impl Rule for WithdrawalByCode {
         Some(&self.statement.name)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (statement, code) =
             (&self.statement, TypedCode::of(CodePurpose::Withdrawal, self.email, self.mac));
         statement.check()?;

@@ -14,14 +14,14 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::row::Sale;
 use crate::stock::row::{Balances, PoolId, Usage};
-use crate::view::View;
+use crate::view::RowSource;
 
 impl Rule for ArchiveCommit {
     fn needs(&self) -> Needs {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let number = self.file.number;
         let previous = draft.get::<ArchiveFile>(number.saturating_sub(1));
         let is_free = draft.get::<ArchiveFile>(number).is_none();
@@ -59,7 +59,11 @@ impl Rule for ArchiveCommit {
 
 /// Loads the rows that an archive commit would delete. Refuses if they have changed since the file
 /// was written, or may not be archived.
-fn removable(view: &impl View, command: &ArchiveCommit, now: Millis) -> Result<Contents, Refusal> {
+fn removable(
+    view: &dyn RowSource,
+    command: &ArchiveCommit,
+    now: Millis,
+) -> Result<Contents, Refusal> {
     let fits = command.orders.len() <= LINES_MAX && command.journal.len() <= MOVEMENTS_MAX;
     field::require(fits, "/file", "too_long")?;
     let rows = Contents::load(view, command).ok_or_else(|| field::invalid("/file", "changed"))?;
@@ -79,7 +83,7 @@ fn removable(view: &impl View, command: &ArchiveCommit, now: Millis) -> Result<C
     Ok(rows)
 }
 
-fn remove_order<V: View>(draft: &mut Draft<'_, V>, order: &Order, file: u64) {
+fn remove_order(draft: &mut Draft<'_>, order: &Order, file: u64) {
     let (id, customer) = (order.id, order.customer);
     let mut counted = Vec::new();
     for line in &order.lines {
@@ -104,7 +108,7 @@ fn remove_order<V: View>(draft: &mut Draft<'_, V>, order: &Order, file: u64) {
     draft.put(ArchivedOrder { id, customer, file, counted, number });
 }
 
-fn carried<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> CarryForward {
+fn carried(draft: &mut Draft<'_>, pool: PoolId) -> CarryForward {
     let nothing = CarryForward { pool, opening: Balances::default(), sold: 0 };
     draft.get::<CarryForward>(pool).map_or(nothing, |row| *row)
 }

@@ -9,7 +9,7 @@ use crate::kernel::id::OrderId;
 use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{Order, OrdersByTicket};
 use crate::payment::row::RefundState;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// The most order lines in one file. Each takes up to four changes to remove, and purchases wait
 /// meanwhile.
@@ -33,7 +33,7 @@ pub struct Contents {
 impl Contents {
     /// Loads the orders and journal rows that `commit` would archive. Returns `None` if any is
     /// gone, or an order's version has changed.
-    pub fn load(view: &impl View, commit: &ArchiveCommit) -> Option<Self> {
+    pub fn load(view: &dyn RowSource, commit: &ArchiveCommit) -> Option<Self> {
         let orders = commit.orders.iter().map(|(id, version)| {
             view.get::<Order>(*id).filter(|order| order.row.version == *version)
         });
@@ -70,7 +70,7 @@ pub struct Search {
 impl Search {
     /// Continues the search for old orders and journal rows, and returns those for the next archive
     /// file. The result may be empty before the search is done.
-    pub fn step(&mut self, view: &impl View, now: Millis) -> Contents {
+    pub fn step(&mut self, view: &dyn RowSource, now: Millis) -> Contents {
         let cutoff = order_cutoff(view, now);
         if cutoff != self.cutoff {
             *self = Self { cutoff, next: Some((Revision::new(0), OrderId::new(0))) };
@@ -83,7 +83,7 @@ impl Search {
         self.next.is_none()
     }
 
-    fn orders(&mut self, view: &impl View) -> Vec<Arc<Order>> {
+    fn orders(&mut self, view: &dyn RowSource) -> Vec<Arc<Order>> {
         let (mut found, mut lines) = (Vec::new(), 0_usize);
         let (Some(first), Some(cutoff)) = (self.next.take(), self.cutoff) else { return found };
         let last = (Revision::new(u64::MAX), OrderId::new(u128::MAX));
@@ -119,7 +119,7 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
 }
 
 /// Returns the oldest rows of the journal that may be archived, as many as fit in a file.
-pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
+pub(super) fn old_journal(view: &dyn RowSource, now: Millis) -> Vec<Arc<Journal>> {
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
     let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
     // Once both retention marks have passed a row, it never changes again.
@@ -140,14 +140,14 @@ pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
 }
 
 /// Returns the cutoff for archiving orders; `None` if orders are kept forever.
-pub(super) fn order_cutoff(view: &impl View, now: Millis) -> Option<Millis> {
+pub(super) fn order_cutoff(view: &dyn RowSource, now: Millis) -> Option<Millis> {
     Some(cutoff(view, now, view.settings().order_retention_ms?))
 }
 
 /// Returns the time before which rows may be archived: `now` minus `retention_ms`, rounded down to
 /// `CUTOFF_STEP_MS`. Uses the retention of events or receipts if that is longer, because they refer
 /// to orders and movements.
-fn cutoff(view: &impl View, now: Millis, retention_ms: i64) -> Millis {
+fn cutoff(view: &dyn RowSource, now: Millis, retention_ms: i64) -> Millis {
     let settings = view.settings();
     let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);
     let at = now.get().saturating_sub(age_ms);

@@ -8,7 +8,7 @@ use crate::order::row::Order;
 use crate::payment::link::{LinkCall, Phase};
 use crate::payment::refunds::next_to_send;
 use crate::payment::row::Call;
-use crate::view::View;
+use crate::view::View as _;
 
 /// A confirmation starts at least this long before the hold of its order ends, so that most calls are
 /// over by then.
@@ -20,7 +20,7 @@ const NEW_LINK_MS: i64 = 10_000;
 
 /// Queues, replaces or removes the provider call in the outbox for each order that this decision
 /// wrote, to match the call that its payment needs next.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     let mut changed = Vec::new();
     for (before, now) in draft.written::<Order>() {
         let wanted = |order: &Order| {
@@ -56,7 +56,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 /// poll waits `FIRST_POLL_MS`, a new payment link waits `NEW_LINK_MS` for each failed one, and the
 /// last read of a closed link waits until the grace period ends (negative if it has). Other calls
 /// get 0.
-fn pause_ms<V: View>(draft: &Draft<'_, V>, order: &Order) -> i64 {
+fn pause_ms(draft: &Draft<'_>, order: &Order) -> i64 {
     let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
     let next = order.payment.next_call();
     if let Some(Call::Link { link, call }) = next {

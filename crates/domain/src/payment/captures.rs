@@ -10,7 +10,6 @@ use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
-use crate::view::View;
 
 /// The default name of a capture that staff recorded without a provider or a reference.
 pub(super) const OUTSIDE: &str = "outside";
@@ -19,7 +18,7 @@ pub(super) const OUTSIDE: &str = "outside";
 /// returns the capture's position. From feature level 2 on, this also requests a full refund if
 /// `capture.refund` is `Pending`, and schedules a check or void of any other attempt at the
 /// selected provider.
-pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture: Capture) -> u32 {
+pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) -> u32 {
     let is_level_2 = draft.level() >= Level::SECOND;
     if is_level_2 {
         refunds::adopt(order);
@@ -41,7 +40,7 @@ pub(super) fn add<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, capture:
 /// Publishes the refund or duplicate-capture event for money just received that must go back, such
 /// as a late payment. Sets the payment to `RefundPending`, unless an earlier capture keeps it
 /// `Paid`.
-pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) {
+pub(super) fn announce_unwanted(draft: &mut Draft<'_>, order: &mut Order, amount: i64) {
     let is_first = order.payment.captures.len() == 1;
     if is_first || order.payment.status != PaymentStatus::Paid {
         order.payment.status = PaymentStatus::RefundPending;
@@ -59,8 +58,8 @@ pub(super) fn announce_unwanted<V: View>(draft: &mut Draft<'_, V>, order: &mut O
 
 /// Records `amount` of the order's bank transfers as a capture, and returns the capture's position.
 /// If `refund` is `Pending`, its refund is requested too. Does not lower the deposit.
-pub(super) fn add_from_balance<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn add_from_balance(
+    draft: &mut Draft<'_>,
     order: &mut Order,
     amount: i64,
     refund: RefundState,
@@ -74,7 +73,7 @@ pub(super) fn add_from_balance<V: View>(
 /// Adds a capture for `amount` of the order's bank transfers, requests its refund, publishes the
 /// event, and returns the capture's position. Sets the payment to `RefundPending`, unless an
 /// earlier capture keeps it `Paid`.
-pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: i64) -> u32 {
+pub(super) fn owe(draft: &mut Draft<'_>, order: &mut Order, amount: i64) -> u32 {
     let position = add_from_balance(draft, order, amount, RefundState::Pending);
     announce_unwanted(draft, order, amount);
     position
@@ -82,7 +81,7 @@ pub(super) fn owe<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, amount: 
 
 /// Empties the order's deposit (bank transfers not used to pay it), and requests a refund of that
 /// money. Does nothing if there is no deposit. Call it when an order stops being unpaid.
-pub(crate) fn owe_deposit<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(crate) fn owe_deposit(draft: &mut Draft<'_>, order: &mut Order) {
     let deposit = order.payment.deposit();
     if deposit > 0 {
         order.payment.balance_mut().deposit = 0;
@@ -102,7 +101,7 @@ fn unused_name(payment: &Payment) -> String {
 
 /// Schedules a check and a void, as needed, at the provider that the buyer selected, if the capture
 /// `provider_ref` came from elsewhere. That provider may still take money or hold an authorisation.
-fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
+fn follow_up_unless_named(draft: &Draft<'_>, order: &mut Order, provider_ref: &str) {
     let payment = &mut order.payment;
     let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);
     let method = method.filter(|method| method.reference.as_deref() != Some(provider_ref));

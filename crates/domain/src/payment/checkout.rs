@@ -18,7 +18,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 use crate::seeded::orders as seeded;
-use crate::view::View;
 
 impl Rule for PaymentSelect {
     fn since(&self) -> Level {
@@ -33,7 +32,7 @@ impl Rule for PaymentSelect {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         select(draft, user(actor)?, self)
     }
 }
@@ -47,7 +46,7 @@ impl Rule for PaymentBegin {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         begin(draft, user(actor)?, self)
     }
 }
@@ -55,8 +54,8 @@ impl Rule for PaymentBegin {
 /// Records the buyer's payment method. They may change it until they confirm. A change schedules a
 /// void of the previous method's authorisation. For a checkout in the external shop, this also
 /// requests a payment link.
-fn select<V: View>(
-    draft: &mut Draft<'_, V>,
+fn select(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &PaymentSelect,
 ) -> Result<Done, Refusal> {
@@ -109,11 +108,7 @@ fn select<V: View>(
 /// Starts a payment attempt when the buyer confirms. This is the last check before money moves: the
 /// order must still hold its units, and the amount must be its exact total. The hold is extended,
 /// once and by a limited time, so that it outlasts the provider's response.
-fn begin<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    command: &PaymentBegin,
-) -> Result<Done, Refusal> {
+fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Result<Done, Refusal> {
     field::text_if_any("/payment_key", command.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
     let mut order = load_own(draft, customer, command.order)?;
     if order.payment.extra.is_unconfirmed
@@ -149,7 +144,7 @@ fn begin<V: View>(
 
 /// Starts a payment attempt, which makes the leader ask the provider for the money. Also extends
 /// the payment deadline, by at most the confirmation grace period in total.
-pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(super) fn start_attempt(draft: &mut Draft<'_>, order: &mut Order) {
     if draft.level() >= Level::SECOND {
         order.extra.confirmed_at = Some(draft.now());
     }

@@ -7,7 +7,6 @@ use crate::draft::Draft;
 use crate::draw::report::places;
 use crate::extension::lazy;
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// How much longer an order is held, each time that its timer finds it paid for another total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
@@ -17,7 +16,7 @@ const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
 /// order must wait. Only a call-off replaces an ending that was recorded earlier. Otherwise changes
 /// nothing and returns `false`: the order can end now. The first ending also moves the order's
 /// deadline, as a timeout in case the external shop does not respond.
-pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending: Ending) -> bool {
+pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();
     let Some(external) =
@@ -43,7 +42,7 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, ending
 /// Postpones the expiry of a due order whose payment link in the external shop is still being
 /// created, was paid for the wrong total, or can still be paid. In the last case, it starts to
 /// close the link. Returns `false` if the order must end now.
-pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let Some(external) = order.payment.extra.external.as_ref().filter(|it| it.ending.is_none())
     else {
         return false;

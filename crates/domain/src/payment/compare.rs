@@ -25,7 +25,6 @@ use crate::outcome::Refusal;
 use crate::settings::row::SettingsExtra;
 use crate::stock::movements::{Cause, free_units_of, pool_of, shift};
 use crate::stock::row::Reason;
-use crate::view::View;
 
 /// After this many failed links, no other is made until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
@@ -34,8 +33,8 @@ const UNASKED_LINKS_MAX: usize = 2;
 /// or opens a review, accordingly. May also extend the deadline for a bank transfer, and mail the
 /// buyer about that or about a late payment. Refuses an unknown link. Ignores the report of a call
 /// that is no longer the current one, unless `applies_when_stale` accepts it.
-pub(super) fn apply<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn apply(
+    draft: &mut Draft<'_>,
     mut order: Order,
     report: &LinkReport,
 ) -> Result<Arc<Order>, Refusal> {
@@ -94,7 +93,7 @@ pub(super) fn apply<V: View>(
 /// new read of its payment links. Accepting a different total pays the order, and accepting a
 /// shipped late payment writes off its units. Any other mismatch opens the review again unless the
 /// shops agree by then.
-pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(super) fn close_review(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let found = mismatch::open(&order).filter(|it| mismatch::can_be_accepted(&order, *it));
     if let Some(found) = found {
         let accepted = &mut order.payment.extra.comparison.get_or_insert_default().accepted;
@@ -121,7 +120,7 @@ pub(super) fn close_review<V: View>(draft: &mut Draft<'_, V>, mut order: Order) 
 /// Scraps as many available units as the order's lines name, or as many as are left. The external
 /// shop has shipped them although they were not sold here, so they must not be sold again. If a
 /// line's sale has closed, the units come from the product's general stock.
-fn write_off<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+fn write_off(draft: &mut Draft<'_>, order: &Order) {
     for line in &order.lines {
         let pool = free_units_of(draft, line.pool);
         let units = pool_of(draft, pool).balances.available.min(line.quantity.into());
@@ -156,8 +155,8 @@ fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> Extern
 /// Returns the next phase of a payment link, given the local order and the state that the external
 /// shop reported. `total` is the link's total in that shop, if known. Money for a wrong or unknown
 /// total does not pay an unpaid order.
-fn next_phase<V: View>(
-    draft: &mut Draft<'_, V>,
+fn next_phase(
+    draft: &mut Draft<'_>,
     order: &Order,
     link: &PaymentLink,
     report: &LinkReport,
@@ -231,7 +230,7 @@ fn store_link(order: &mut Order, number: u32, link: PaymentLink, before: Phase) 
 /// Marks the order as paid through its payment link, clears any dispute about the total, and
 /// updates its review. Sells the held units, starts to close the other links, and may confirm the
 /// order if the external shop has shipped it already.
-fn sell<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+fn sell(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
     }
@@ -252,7 +251,7 @@ fn dispute(order: &mut Order, number: u32) {
 /// Schedules the cancellation of an order whose payment link was closed in the external shop, and
 /// drops any dispute about its total. The order ends once no link may still be paid. An ending that
 /// was already scheduled is kept.
-fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+fn end_as_closed_there(draft: &mut Draft<'_>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
     }
@@ -267,7 +266,7 @@ fn end_as_closed_there<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
 /// end, moves the payment deadline, and notifies the buyer. An order that was not ending and has
 /// enough time keeps its deadline, without a mail. Acts once per order, and only if a time for such
 /// transfers is configured.
-fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
     let Some(hold_ms) = transfer_ms(draft) else { return };
     let extra = &mut order.payment.extra;
     if std::mem::replace(&mut extra.comparison.get_or_insert_default().was_held_for_transfer, true)
@@ -287,7 +286,7 @@ fn hold_for_transfer<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
 /// Ends the order if it was only waiting for its payment links to close. Otherwise stores it, after
 /// starting any new link that the buyer has requested and `open_next` allows. After repeated
 /// failures, no link is started until the buyer asks again.
-fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+fn end_or_continue(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let extra = &mut order.payment.extra;
     let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);
     if let Some(external) = &mut extra.external {
@@ -305,6 +304,6 @@ fn end_or_continue<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<O
 
 /// Returns how long units are held for a bank transfer chosen in the external shop, or `None` if
 /// that is not configured.
-fn transfer_ms<V: View>(draft: &mut Draft<'_, V>) -> Option<i64> {
+fn transfer_ms(draft: &mut Draft<'_>) -> Option<i64> {
     draft.get::<SettingsExtra>(())?.external_transfer_ms
 }

@@ -13,11 +13,10 @@ use crate::journal::event::{Event, PaymentEvent};
 use crate::kernel::value::Millis;
 use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// Builds a received transfer dated `at`, or now if `at` is missing or in the future.
-pub(super) fn arrived<V: View>(
-    draft: &Draft<'_, V>,
+pub(super) fn arrived(
+    draft: &Draft<'_>,
     amount: i64,
     at: Option<Millis>,
     reference: Option<String>,
@@ -30,11 +29,7 @@ pub(super) fn arrived<V: View>(
 /// which becomes paid once its total is final and covered. For any other order, it first pays what
 /// staff had waived, and the rest is owed back. The buyer is notified, unless all of it went to a
 /// waived amount.
-pub(super) fn receive<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    transfer: Transfer,
-) -> Arc<Order> {
+pub(super) fn receive(draft: &mut Draft<'_>, mut order: Order, transfer: Transfer) -> Arc<Order> {
     let amount = transfer.amount;
     order.payment.balance_mut().transfers.push(transfer);
     allocate(draft, order, amount)
@@ -44,11 +39,7 @@ pub(super) fn receive<V: View>(
 /// deposit, and is paid once that covers the total, unless it still lacks an address. For any other
 /// order, the money first pays what staff had waived, and the rest must be refunded. Stores the
 /// order and notifies the buyer, unless all the money went to a waived amount.
-pub(super) fn allocate<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    amount: i64,
-) -> Arc<Order> {
+pub(super) fn allocate(draft: &mut Draft<'_>, mut order: Order, amount: i64) -> Arc<Order> {
     if order.status == Status::PaymentPending {
         let balance = order.payment.balance_mut();
         balance.deposit = balance.deposit.saturating_add(amount);
@@ -74,8 +65,8 @@ pub(super) fn allocate<V: View>(
 
 /// Adds the money that was taken out of an ended order to the deposit of the order that reinstates
 /// it. Publishes the carry-over event, and events for the ended order's changed refunds.
-pub(crate) fn credit_from<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn credit_from(
+    draft: &mut Draft<'_>,
     ended: &Order,
     order: &mut Order,
     transfer: Transfer,
@@ -95,18 +86,14 @@ pub(super) fn credit(order: &mut Order, transfer: Transfer) {
 /// Marks an order as paid whose deposit (the bank transfers so far) covers its total. The payment
 /// is dated when that much had arrived, and any surplus is owed back. Sells the held units,
 /// publishes the events and notifies the buyer.
-pub(crate) fn pay_in_full<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(crate) fn pay_in_full(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
     pay(draft, order, paid_at.unwrap_or(draft.now()))
 }
 
 /// Pays an unpaid order with its deposit, and waives the rest of the total. Sells the held units,
 /// publishes the events and notifies the buyer.
-pub(super) fn waive<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    paid_at: Millis,
-) -> Arc<Order> {
+pub(super) fn waive(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) -> Arc<Order> {
     let rest = order.amount_missing();
     order.payment.balance_mut().waived = rest;
     order.payment.extra.difference = rest.saturating_neg();
@@ -117,7 +104,7 @@ pub(super) fn waive<V: View>(
 /// address. The payment is dated now, not when the money arrived. This sells the held units and
 /// notifies the buyer, and any surplus is owed back. Returns the order unchanged if the transfers
 /// fall short, or if it still lacks an address.
-pub(crate) fn pay_if_covered<V: View>(draft: &mut Draft<'_, V>, order: Arc<Order>) -> Arc<Order> {
+pub(crate) fn pay_if_covered(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Order> {
     if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
 }
 
@@ -138,7 +125,7 @@ fn is_covered(order: &Order) -> bool {
 /// Marks the order as paid at `paid_at`, and turns the amount due from its deposit into a capture.
 /// Any surplus is then owed to the buyer. Sells the held units, publishes the events and notifies
 /// the buyer.
-fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order, paid_at: Millis) -> Arc<Order> {
+fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();
     balance.deposit = balance.deposit.saturating_sub(amount);

@@ -10,13 +10,12 @@ use crate::order::row::{Order, Status};
 use crate::outcome::Refusal;
 use crate::permission::{may, user};
 use crate::rule::Touch;
-use crate::view::View;
 
 /// Refuses with `HandledElsewhere` a user's command that only the external shop can carry out:
 /// anything that moves the money of an order whose checkout is there, and most changes once it is
 /// paid.
-pub(crate) fn refuse<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn refuse(
+    draft: &mut Draft<'_>,
     actor: Actor,
     action: &Action,
     touches: &[Touch],

@@ -14,11 +14,10 @@ use crate::journal::event::{Event, PaymentEvent};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::RefundId;
 use crate::order::row::Order;
-use crate::view::View;
 
 /// Publishes an event about the payment as a whole.
-pub(crate) fn publish<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn publish(
+    draft: &mut Draft<'_>,
     order: &Order,
     what: PaymentEvent,
     amount: i64,
@@ -32,8 +31,8 @@ pub(crate) fn publish<V: View>(
 /// event has announced yet. If `what` is `DuplicateCapture`, the latest refund gets that event.
 /// Below feature level 5, publishes only the event `what`, which may stand for several refunds.
 /// `amount` and the failure `code` are used only for that event.
-pub(super) fn publish_refund<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn publish_refund(
+    draft: &mut Draft<'_>,
     order: &Order,
     what: PaymentEvent,
     amount: i64,
@@ -53,7 +52,7 @@ pub(super) fn publish_refund<V: View>(
 
 /// Publishes `payment.received` for any money of the order that no event has announced yet, and an event
 /// for each change of a refund.
-pub(super) fn publish_difference<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+pub(super) fn publish_difference(draft: &mut Draft<'_>, order: &Order) {
     let new = order.payment.captured().saturating_sub(announced_money(draft, order));
     if new > 0 {
         publish(draft, order, PaymentEvent::Received, new, None);
@@ -78,7 +77,7 @@ pub(super) fn publish_difference<V: View>(draft: &mut Draft<'_, V>, order: &Orde
 
 /// Publishes any missing payment and refund events for each order whose money this decision has changed.
 /// This covers a rule that moves money without publishing an event itself.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     let has_moved = |before: Option<&Order>, now: &Order| {
         before.map_or(0, |it| it.payment.captured()) != now.payment.captured()
             || before.is_some_and(|it| it.payment.extra.refunds != now.payment.extra.refunds)
@@ -92,7 +91,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 }
 
 /// Returns the money that the order has received according to its events, in minor units.
-pub(super) fn announced_money<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> i64 {
+pub(super) fn announced_money(draft: &mut Draft<'_>, order: &Order) -> i64 {
     use PaymentEvent::{DuplicateCapture, Paid, Received, TransferReversed};
     let mut sum = draft.before::<Order>(order.id).map_or(0, |it| it.payment.captured());
     for event in draft.events() {
@@ -118,8 +117,8 @@ pub(super) fn announced_money<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
 
 /// Returns the order's refunds according to its events: the amount of each, and the event for its
 /// status.
-fn announced_refunds<V: View>(
-    draft: &mut Draft<'_, V>,
+fn announced_refunds(
+    draft: &mut Draft<'_>,
     order: &Order,
 ) -> BTreeMap<RefundId, (i64, PaymentEvent)> {
     let mut refunds = BTreeMap::new();

@@ -24,7 +24,6 @@ use crate::order::unpaid_end;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 impl Rule for LinkReport {
     const SINCE: Level = Feature::OtherShop.level();
@@ -46,7 +45,7 @@ impl Rule for LinkReport {
         self.url.as_ref()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let ExternalOrderState { reference, number, shop, .. } = &self.seen;
         let fits = |text: &String| text.chars().count() <= PROVIDER_REF_CHARS_MAX;
         let has_room = self.url.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
@@ -102,8 +101,8 @@ enum Effect {
 /// returns what must happen to the order. Refuses an unknown link. Ignores the report of a call
 /// that is no longer the current one, unless it reveals a new link or a payment and the link is not
 /// already known to have taken money.
-fn follow<V: View>(
-    draft: &Draft<'_, V>,
+fn follow(
+    draft: &Draft<'_>,
     order: &Order,
     external: &mut External,
     report: &LinkReport,

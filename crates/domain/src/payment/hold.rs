@@ -10,7 +10,6 @@ use crate::extension::lazy;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
-use crate::view::View;
 
 /// 15 minutes: Stripe's default limit serves over 20 000 buyers in that time.
 pub const ANSWER_WAIT_MS: i64 = 15 * 60 * 1_000;
@@ -26,7 +25,7 @@ pub fn answer_by(order: &Order) -> Option<Millis> {
 /// Briefly postpones the expiry of an unpaid order that is due: while a payment attempt awaits the
 /// provider's answer, or once to schedule a final lookup of a two-phase payment. Returns whether it
 /// did.
-pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let step = draft.now().plus(STEP_MS);
     if order.payment.status == PaymentStatus::Confirming {
         let end = answer_by(order).filter(|end| draft.now() < *end);

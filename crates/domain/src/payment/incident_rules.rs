@@ -10,7 +10,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 /// More than the number of subjects of all providers together.
 const INCIDENTS_MAX: usize = 64;
@@ -22,7 +21,7 @@ impl Rule for IncidentReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::text("/subject", &self.subject, CODE_CHARS_MAX)?;
         field::text_if_any("/code", self.code.as_ref(), CODE_CHARS_MAX)?;
         let mut all = draft.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();

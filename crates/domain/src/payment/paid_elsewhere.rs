@@ -12,17 +12,12 @@ use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// Marks `order` as paid with money that reached the external shop too late for `late`, the ended
 /// order that it replaces. Moves the paid link from `late` to `order`, and updates their staff
 /// reviews. If `order` awaits no payment, or `late` had no external checkout, only clears the
 /// review of `late` and stores `order` unchanged.
-pub(crate) fn take_over<V: View>(
-    draft: &mut Draft<'_, V>,
-    mut order: Order,
-    late: &mut Order,
-) -> Arc<Order> {
+pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Order) -> Arc<Order> {
     let compares = draft.has(Feature::ComparedStates);
     late.payment.extra.review = None;
     let Some(old) =
@@ -65,7 +60,7 @@ pub(crate) fn take_over<V: View>(
 /// that shop has already shipped it, unless a different total awaits review. If its sale was called
 /// off meanwhile, the order stands and is listed for staff. Records no capture, because the
 /// external shop has the money. Publishes the payment event, and stores and returns the order.
-pub(super) fn pay<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
+pub(super) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {
         (external.ending, external.is_asked) = (None, false);

@@ -16,7 +16,6 @@ use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::RefundId;
 use crate::order::row::Order;
-use crate::view::View;
 
 /// The most refunds that the shop can request for one order.
 pub const REFUNDS_MAX: usize = 20;
@@ -62,7 +61,7 @@ pub(crate) struct NewRefund {
 }
 
 /// Requests a refund, unless its amount is 0. The caller must ensure that the capture covers it.
-pub(crate) fn request<V: View>(draft: &mut Draft<'_, V>, payment: &mut Payment, new: NewRefund) {
+pub(crate) fn request(draft: &mut Draft<'_>, payment: &mut Payment, new: NewRefund) {
     let NewRefund { capture, amount, reason, note } = new;
     if amount > 0 {
         payment.extra.refunds.push(RefundEntry {
@@ -80,8 +79,8 @@ pub(crate) fn request<V: View>(draft: &mut Draft<'_, V>, payment: &mut Payment, 
 }
 
 /// Requests a new refund for what failed refunds of a capture still owe, and returns the amount.
-pub(super) fn request_shortfall<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn request_shortfall(
+    draft: &mut Draft<'_>,
     order: &mut Order,
     capture: u32,
     note: Option<&str>,
@@ -104,11 +103,7 @@ pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
 
 /// Records that everything owed on these captures was refunded, and returns the newly confirmed
 /// amount.
-pub(crate) fn confirm<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    captures: &[u32],
-) -> i64 {
+pub(crate) fn confirm(draft: &mut Draft<'_>, order: &mut Order, captures: &[u32]) -> i64 {
     adopt(order);
     let before = refunded(order);
     for capture in captures {
@@ -125,12 +120,7 @@ pub(crate) fn confirm<V: View>(
 
 /// Marks the unsent refund `id` as failed with the provider's error `code`, and publishes that. If
 /// money is left unrefunded, this opens a staff review and may notify the buyer.
-pub(crate) fn refuse<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    id: RefundId,
-    code: &str,
-) {
+pub(crate) fn refuse(draft: &mut Draft<'_>, order: &mut Order, id: RefundId, code: &str) {
     adopt(order);
     let before = order.payment.extra.refunds.clone();
     let mut refunds = order.payment.extra.refunds.iter_mut();
@@ -143,12 +133,7 @@ pub(crate) fn refuse<V: View>(
 /// Updates the order's refunds of a capture from the provider's report `charge`, adding any that
 /// were made directly at the provider. Publishes the changes, and may open a staff review. Refunds
 /// of feature level 1 must be [adopted](adopt) first.
-pub(crate) fn merge<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    capture: u32,
-    charge: &Charge,
-) {
+pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, charge: &Charge) {
     let before = order.payment.extra.refunds.clone();
     let is_kept = order.payment.capture(capture).is_some_and(|it| it.refund == RefundState::None);
     // Match refunds that carry our id first. Failed ones go last, so that they do not take an entry
@@ -241,7 +226,7 @@ pub(super) fn trim(payment: &mut Payment, capture: u32) {
 /// Updates the payment's status after its refunds changed from `before`, and publishes an event for
 /// each change. Opens a staff review if a refund failed or was made directly at the provider, and
 /// may notify the buyer of a failure.
-fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[RefundEntry]) {
+fn announce(draft: &mut Draft<'_>, order: &mut Order, before: &[RefundEntry]) {
     update(order);
     for refund in order.payment.extra.refunds.clone() {
         // A refund whose amount grew is announced again.

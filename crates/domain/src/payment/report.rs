@@ -22,7 +22,6 @@ use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 /// The most charges in one report: one for each attempt, and as many again that staff recorded.
 const CHARGES_MAX: usize = 20;
@@ -43,7 +42,7 @@ impl Rule for PaymentReport {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_fields(&self.report)?;
         let (mut order, provider) = (lifecycle::load(draft, self.order)?, self.provider);
         let method = order.payment.method.as_ref().filter(|method| method.provider == provider);
@@ -141,15 +140,15 @@ fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
 
 /// Starts the payment attempt when the provider reports an authorisation before the buyer has
 /// confirmed here. Does nothing unless both the order and its payment are still pending.
-fn authorized<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+fn authorized(draft: &mut Draft<'_>, order: &mut Order) {
     if (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending) {
         start_attempt(draft, order);
         order.payment.extra.is_unconfirmed = true;
     }
 }
 
-fn record_all<V: View>(
-    draft: &mut Draft<'_, V>,
+fn record_all(
+    draft: &mut Draft<'_>,
     mut order: Order,
     provider: Provider,
     charges: &[Charge],
@@ -176,12 +175,7 @@ fn record_all<V: View>(
     Ok(order)
 }
 
-fn record_dispute<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    capture: u32,
-    theirs: &Dispute,
-) {
+fn record_dispute(draft: &mut Draft<'_>, order: &mut Order, capture: u32, theirs: &Dispute) {
     let ours = order.payment.extra.dispute.as_ref().map(|(_, ours)| ours);
     let was = ours.filter(|ours| ours.provider_ref == theirs.provider_ref).map(|ours| ours.status);
     // A decided dispute never reopens: a report that shows it as open is stale.

@@ -23,7 +23,6 @@ use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 /// The money is taken from the deposit or from what is owed back first, and only then from the payment.
 impl Rule for TransferReverse {
@@ -37,7 +36,7 @@ impl Rule for TransferReverse {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load(draft, self.order)?;
         let owed = order.payment.owed();
         let wrong = mark_reversed(&mut order, self.number)?;
@@ -72,9 +71,9 @@ impl TransferReverse {
     /// Returns the corrected transfer that takes the place of the wrong one, if staff gave an
     /// amount or a time. Refuses if either is out of range, or the order has reached its limit of
     /// transfers or refunds.
-    fn replacement<V: View>(
+    fn replacement(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         order: &Order,
         wrong: &Transfer,
     ) -> Result<Option<Transfer>, Refusal> {
@@ -189,8 +188,8 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
 /// some money remains, which waives the difference. Otherwise the payment is canceled, and its rest
 /// becomes a deposit again. Refuses if the order has refunds or further captures, has progressed
 /// too far, or the actor's refund limit is exceeded.
-fn take_from_payment<V: View>(
-    draft: &mut Draft<'_, V>,
+fn take_from_payment(
+    draft: &mut Draft<'_>,
     actor: Actor,
     order: &mut Order,
     amount: i64,

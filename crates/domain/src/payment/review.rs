@@ -16,7 +16,6 @@ use crate::order::row::Order;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 impl Rule for RefundRetry {
     const SINCE: Level = Level::SECOND;
@@ -33,7 +32,7 @@ impl Rule for RefundRetry {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         let order = load(draft, self.order)?;
         retry(draft, order, None)
@@ -55,7 +54,7 @@ impl Rule for PaymentReview {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         let mut order = load(draft, self.order)?;
         let Some(review) = order.payment.extra.review.take() else {
@@ -70,8 +69,8 @@ impl Rule for PaymentReview {
 }
 
 /// Requests new refunds for the money that failed refunds still owe.
-pub(crate) fn retry<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn retry(
+    draft: &mut Draft<'_>,
     mut order: Order,
     note: Option<&str>,
 ) -> Result<Done, Refusal> {

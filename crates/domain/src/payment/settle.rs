@@ -26,7 +26,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::seeded::orders as seeded;
-use crate::view::View;
 
 impl Rule for PaymentSettle {
     fn needs(&self) -> Needs {
@@ -59,7 +58,7 @@ impl Rule for PaymentSettle {
         }
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         settle(draft, self)
     }
 }
@@ -80,7 +79,7 @@ impl Rule for PaymentLook {
         self.reason.as_ref()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let mut order = order::load(draft, self.order)?;
         let payment = &mut order.payment;
@@ -106,7 +105,7 @@ impl Rule for PaymentLook {
 /// Follows the chain of reinstatements from the order `next`, and schedules a new status request
 /// for the payment links of each order that took its links over from an earlier one. The external
 /// shop knows a link only by the original order, so its notification may concern any of these.
-fn read_reinstated_again<V: View>(draft: &mut Draft<'_, V>, mut next: Option<OrderId>) {
+fn read_reinstated_again(draft: &mut Draft<'_>, mut next: Option<OrderId>) {
     while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
         let mut order = Arc::unwrap_or_clone(order);
         next = order.extra.reinstated_as;
@@ -131,7 +130,7 @@ impl Rule for PaymentResolve {
         Some(&self.reason)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         resolve(draft, self)
     }
 }
@@ -144,7 +143,7 @@ const RESOLVED: &str = "resolved_by_staff";
 
 /// Applies the reported result of a payment to its order, such as a capture, a decline or a payment
 /// made outside the shop.
-fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<Done, Refusal> {
+fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusal> {
     require_fields(&command.settlement)?;
     let mut order = order::load(draft, command.order)?;
     match &command.settlement {
@@ -198,7 +197,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<
 
 /// Writes the order only if it changed, so that a duplicate report writes nothing. Returns the
 /// stored order. A change only to its pending lookups may keep the order's version.
-pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
+pub(super) fn put_if_changed(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
         // A lookup that finds nothing new keeps the version, so that it makes no open form stale.
@@ -252,8 +251,8 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
 /// capture of an unpaid order, for the exact amount due, pays for it. All other money is refunded,
 /// and an order that was still unpaid then fails. `provider` is `None` for money paid outside a
 /// provider.
-pub(super) fn capture<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn capture(
+    draft: &mut Draft<'_>,
     mut order: Order,
     provider: Option<Provider>,
     provider_ref: &str,
@@ -287,8 +286,8 @@ pub(super) fn capture<V: View>(
 /// unless the decline `is_final` or no attempts are left: then the payment and the unpaid order
 /// fail. The decline is ignored once the payment has a result, or another attempt has begun.
 /// Between attempts, only a final decline counts.
-fn decline<V: View>(
-    draft: &mut Draft<'_, V>,
+fn decline(
+    draft: &mut Draft<'_>,
     mut order: Order,
     attempt: u32,
     code: &str,
@@ -322,11 +321,7 @@ fn decline<V: View>(
 
 /// Marks the money owed on each capture that `went_back` selects as refunded, and publishes that.
 /// The payment counts as refunded once nothing more is owed.
-fn record_refunded<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    went_back: impl Fn(&Capture) -> bool,
-) {
+fn record_refunded(draft: &mut Draft<'_>, order: &mut Order, went_back: impl Fn(&Capture) -> bool) {
     let owed = |capture: &Capture| capture.refund == RefundState::Pending;
     if draft.level() >= Level::SECOND {
         let captures = (0u32..).zip(&order.payment.captures);
@@ -359,7 +354,7 @@ fn record_refunded<V: View>(
 /// Records what staff found out about a payment: money was captured, the attempt in progress took
 /// none, or all owed money was refunded. This may pay or fail the order, but cannot undo a known
 /// result.
-fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Result<Done, Refusal> {
+fn resolve(draft: &mut Draft<'_>, command: &PaymentResolve) -> Result<Done, Refusal> {
     require_reason(&command.reason)?;
     let mut order = order::load(draft, command.order)?;
     let status = order.payment.status;

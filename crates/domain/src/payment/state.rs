@@ -10,14 +10,13 @@ use crate::outcome::Refusal;
 use crate::payment::facts::{RefundReason, Review};
 use crate::payment::refunds::{self, NewRefund, adopt, derive_states, request};
 use crate::payment::row::{Payment, PaymentStatus, RefundState};
-use crate::view::View;
 
 /// The most characters in a provider's id for a payment or a capture.
 pub(crate) const PROVIDER_REF_CHARS_MAX: usize = 200;
 
 /// Cancels the payment of an order that ended before money moved. An attempt in progress is left as
 /// it is until the provider reports.
-pub(crate) fn cancel<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(crate) fn cancel(draft: &mut Draft<'_>, order: &mut Order) {
     if order.payment.status == PaymentStatus::Pending {
         order.payment.status = PaymentStatus::Canceled;
         release(&mut order.payment);
@@ -50,8 +49,8 @@ pub(crate) fn discard_method(payment: &mut Payment) -> Result<(), Refusal> {
 }
 
 /// Refunds what is left of the payment of a paid order that has ended.
-pub(crate) fn refund<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn refund(
+    draft: &mut Draft<'_>,
     order: &mut Order,
     reason: RefundReason,
     note: Option<String>,
@@ -89,12 +88,7 @@ pub(crate) fn refund<V: View>(
 /// Requests the partial refund `new` of an order's payment, and publishes it. If `is_for_units`, it
 /// comes on top of what failed refunds still owe. Otherwise it counts towards that debt, because
 /// staff are trying again.
-pub(crate) fn grant<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &mut Order,
-    new: NewRefund,
-    is_for_units: bool,
-) {
+pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is_for_units: bool) {
     let amount = new.amount;
     if amount == 0 {
         return;

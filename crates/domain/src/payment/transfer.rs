@@ -6,7 +6,6 @@ use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::kernel::id::OrderId;
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// A transfer takes a working day. With less time to pay, staff are warned; with more, buyers get a
 /// reminder.
@@ -14,7 +13,7 @@ pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Schedules a payment reminder, halfway to the deadline, for each order written by this decision
 /// that has over a day left for its bank transfer. Deletes the reminders of orders that are no
 /// longer unpaid.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     // A buyer who sends a part of the money for a reservation is asked for the rest without having committed.
     let asked = draft.written::<Order>().filter(|(_, order)| {
         order.extra.is_transfer_asked
@@ -39,7 +38,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 
 /// Clears the timer of an order's bank transfer reminder, and queues the reminder mail if the order
 /// is still unpaid.
-pub(crate) fn remind<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
+pub(crate) fn remind(draft: &mut Draft<'_>, id: OrderId) {
     // If the order has ended in this decision, `follow` drops the row.
     draft.put(Reminder { order: id, due_at: None });
     if let Some(order) = draft.get::<Order>(id).filter(|it| it.status == Status::PaymentPending) {

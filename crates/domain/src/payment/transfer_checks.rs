@@ -9,7 +9,6 @@ use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
 use crate::order::row::Order;
 use crate::outcome::Refusal;
-use crate::view::View;
 
 /// The maximum age of a transfer, which is as far back as the daily revenue goes.
 const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
@@ -18,8 +17,8 @@ const SKEW_MAX_MS: i64 = 60 * 1_000;
 
 /// Refuses a time of arrival that is more than a year ago, or more than a minute in the future.
 /// That minute allows for clock skew.
-pub(super) fn require_recent<V: View>(
-    draft: &Draft<'_, V>,
+pub(super) fn require_recent(
+    draft: &Draft<'_>,
     received_at: Option<Millis>,
 ) -> Result<(), Refusal> {
     let (Some(at), now) = (received_at, draft.now()) else { return Ok(()) };
@@ -30,8 +29,8 @@ pub(super) fn require_recent<V: View>(
 /// Refuses a transfer for an order that has reached its limit of transfers or refunds, or whose
 /// reference is already recorded. The orders that this one reinstates, or that reinstated it, are
 /// the same purchase, so their references count too.
-pub(super) fn require_room<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn require_room(
+    draft: &mut Draft<'_>,
     order: &Order,
     reference: Option<&str>,
 ) -> Result<(), Refusal> {

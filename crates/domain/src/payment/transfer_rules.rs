@@ -26,7 +26,6 @@ use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
 use crate::rule::{Rule, Touch};
-use crate::view::View;
 
 impl TransferAdd {
     /// Validates the command's fields, and returns all errors.
@@ -51,7 +50,7 @@ impl Rule for TransferAdd {
         [Touch::Order(self.order)].into_iter().chain(again).collect()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         if self.reinstate_as.is_some() && !may(actor, Permission::OrdersCreate) {
             return Err(Refusal::PermissionDenied);
         }
@@ -76,8 +75,8 @@ impl Rule for TransferAdd {
 /// Places an order that has ended again, and pays it with this transfer and with any earlier ones
 /// that were not paid back yet. The buyer gets only the confirmation of the payment. Refuses if the
 /// order cannot be reinstated or lacks an address, or the money does not cover its total.
-fn reinstate_and_pay<V: View>(
-    draft: &mut Draft<'_, V>,
+fn reinstate_and_pay(
+    draft: &mut Draft<'_>,
     mut ended: Order,
     id: OrderId,
     transfer: Transfer,
@@ -110,7 +109,7 @@ impl Rule for TransferWaive {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let order = load(draft, self.order)?;
         if order.status != Status::PaymentPending {
             return Err(Refusal::OrderNotPayable { status: order.status });
@@ -136,9 +135,9 @@ impl TransferRecord {
     /// any missing amount is waived, within the actor's refund limit. Refuses if that limit is
     /// exceeded, the amount is too large, the bank reference is already recorded, or the order has
     /// too many transfers or refunds.
-    fn write_balance<V: View>(
+    fn write_balance(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         actor: Actor,
         mut order: Order,
         amount: i64,
@@ -162,9 +161,9 @@ impl TransferRecord {
     /// which either pays the order or is owed back. If it is owed back, queues a mail to the buyer.
     /// Refuses if the order has too many refunds, the bank reference is already recorded, or a
     /// shortfall exceeds the actor's refund limit.
-    fn write_capture<V: View>(
+    fn write_capture(
         &self,
-        draft: &mut Draft<'_, V>,
+        draft: &mut Draft<'_>,
         actor: Actor,
         mut order: Order,
         amount: i64,
@@ -215,7 +214,7 @@ impl Rule for TransferRecord {
         vec![Touch::Order(self.order)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         require_recent(draft, self.received_at)?;
         let (order, has_balances) = (load(draft, self.order)?, draft.has(Feature::Balances));

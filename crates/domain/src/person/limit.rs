@@ -11,7 +11,6 @@ use crate::kernel::identity::{Digest, LimitBy};
 use crate::registry::Declared;
 use crate::sale::row::Sale;
 use crate::user::row::User;
-use crate::view::View;
 
 /// Rows of each kind that a closed sale drops in one step.
 const FORGOTTEN_MAX: usize = 32;
@@ -27,11 +26,7 @@ pub(crate) struct Buyer {
 /// Returns how many units of the sale count against each of the buyer's identities (mailbox or
 /// token claim), for the purchase limit across accounts. Empty if the sale is closed or, like most,
 /// limits by account only.
-pub(crate) fn usages<V: View>(
-    draft: &mut Draft<'_, V>,
-    sale: &Sale,
-    buyer: Buyer,
-) -> Vec<PersonUsage> {
+pub(crate) fn usages(draft: &mut Draft<'_>, sale: &Sale, buyer: Buyer) -> Vec<PersonUsage> {
     let by = sale.extra.admission.limit_by.unwrap_or_else(|| draft.settings().limit_by);
     if by == LimitBy::default() || sale.closed {
         return Vec::new();
@@ -49,7 +44,7 @@ pub(crate) fn usages<V: View>(
 
 /// Stores the identity claim from a buyer's token on their user row, for later orders that are
 /// placed without a token.
-pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
+pub(crate) fn keep_claim(draft: &mut Draft<'_>, buyer: Buyer) {
     let Some(claim) = buyer.claim else { return };
     let user = draft.get::<User>(buyer.id);
     let mut user = user.map_or_else(|| User::unknown(buyer.id), Arc::unwrap_or_clone);
@@ -61,8 +56,8 @@ pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
 /// Adds `quantity` to the sale's purchase count of each of the customer's identities (mailbox or
 /// token claim), for the limit across accounts. Records those identities for `order`, so that this
 /// can be undone.
-pub(crate) fn charge<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn charge(
+    draft: &mut Draft<'_>,
     sale: &Sale,
     order: OrderId,
     customer: UserId,
@@ -80,12 +75,7 @@ pub(crate) fn charge<V: View>(
 
 /// Subtracts units from the identities that an order was counted for, even if the customer's
 /// identities have changed since.
-pub(crate) fn give_back<V: View>(
-    draft: &mut Draft<'_, V>,
-    sale: SaleId,
-    order: OrderId,
-    units: u64,
-) {
+pub(crate) fn give_back(draft: &mut Draft<'_>, sale: SaleId, order: OrderId, units: u64) {
     let Some(charge) = draft.get::<PersonCharge>((sale, order)) else { return };
     for identity in &charge.identities {
         if let Some(usage) = draft.get::<PersonUsage>((sale, *identity)) {
@@ -97,18 +87,18 @@ pub(crate) fn give_back<V: View>(
 /// Deletes a batch of a closed sale's per-person records, such as purchase counts and draw
 /// entrants, and returns whether none is left. Deletes nothing unless `has_room`, which says that
 /// the log entry can take more changes.
-pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, has_room: bool) -> bool {
+pub(crate) fn forget(draft: &mut Draft<'_>, sale: SaleId, has_room: bool) -> bool {
     let is_gone = [
-        drop_rows::<V, PersonUsage, _>(draft, (sale, [0; 16]), has_room),
-        drop_rows::<V, PersonCharge, _>(draft, (sale, OrderId::new(0)), has_room),
-        drop_rows::<V, Entrant, _>(draft, (sale, UserId::new(0)), has_room),
-        drop_rows::<V, KeptUse, _>(draft, (sale, [0; 16]), has_room),
+        drop_rows::<PersonUsage, _>(draft, (sale, [0; 16]), has_room),
+        drop_rows::<PersonCharge, _>(draft, (sale, OrderId::new(0)), has_room),
+        drop_rows::<Entrant, _>(draft, (sale, UserId::new(0)), has_room),
+        drop_rows::<KeptUse, _>(draft, (sale, [0; 16]), has_room),
     ];
     is_gone == [true; 4]
 }
 
-fn drop_rows<V: View, R: Declared<Key = (SaleId, K)>, K: Copy>(
-    draft: &mut Draft<'_, V>,
+fn drop_rows<R: Declared<Key = (SaleId, K)>, K: Copy>(
+    draft: &mut Draft<'_>,
     first: (SaleId, K),
     has_room: bool,
 ) -> bool {

@@ -11,7 +11,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::row::User;
-use crate::view::View;
 
 impl Rule for MailboxesFill {
     const SINCE: Level = Level::SECOND;
@@ -22,7 +21,7 @@ impl Rule for MailboxesFill {
 
     /// Stores the mailbox hashes of existing accounts. Skips users who were erased in the meantime,
     /// or whose new address already has its hash.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.users.len() <= Self::ROWS_MAX, "/users", "too_long")?;
         for (id, mailbox) in &self.users {
             if let Some(user) = draft.get::<User>(*id).filter(|user| user.lacks_mailbox()) {

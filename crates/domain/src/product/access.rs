@@ -10,14 +10,14 @@ use crate::kernel::id::ProductId;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::stock::movements::{Cause, open_pool, pool_of, shift};
 use crate::stock::row::{PoolId, Reason};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
-pub(super) fn load<V: View>(draft: &mut Draft<'_, V>, id: ProductId) -> Result<Product, Refusal> {
+pub(super) fn load(draft: &mut Draft<'_>, id: ProductId) -> Result<Product, Refusal> {
     draft.get::<Product>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Product))
 }
 
 /// Writes a new product or variant with its pool and its initial stock.
-pub(super) fn insert<V: View>(draft: &mut Draft<'_, V>, product: Product, stock: u64) -> Done {
+pub(super) fn insert(draft: &mut Draft<'_>, product: Product, stock: u64) -> Done {
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Created);
     let pool = PoolId::Product(product.id);
@@ -28,12 +28,12 @@ pub(super) fn insert<V: View>(draft: &mut Draft<'_, V>, product: Product, stock:
     done(draft, &product)
 }
 
-pub(super) fn publish<V: View>(draft: &mut Draft<'_, V>, product: &Product, what: ProductEvent) {
+pub(super) fn publish(draft: &mut Draft<'_>, product: &Product, what: ProductEvent) {
     let discontinued = product.discontinued;
     draft.publish(Event::Product { product: product.id, what, discontinued });
 }
 
-pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, product: &Product) -> Done {
+pub(super) fn done(draft: &mut Draft<'_>, product: &Product) -> Done {
     let pool = *pool_of(draft, PoolId::Product(product.id));
     if product.is_parent() {
         return Done::ParentProduct(
@@ -46,21 +46,18 @@ pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, product: &Product) -> Done
 }
 
 /// Returns a product's variants with their general stock, including this draft's writes.
-fn current_variants<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Vec<Variant> {
+fn current_variants(draft: &mut Draft<'_>, parent: &Product) -> Vec<Variant> {
     let rows = variant_rows(draft, parent).into_iter();
     rows.map(|row| Variant::of(&row, row.price, *pool_of(draft, PoolId::Product(row.id)))).collect()
 }
 
-pub(super) fn variant_rows<V: View>(
-    draft: &mut Draft<'_, V>,
-    parent: &Product,
-) -> Vec<Arc<Product>> {
+pub(super) fn variant_rows(draft: &mut Draft<'_>, parent: &Product) -> Vec<Arc<Product>> {
     parent.extra.variants.iter().filter_map(|id| draft.get::<Product>(*id)).collect()
 }
 
 impl Variant {
     /// Returns the variants of a product with their general stock; none unless it is a parent.
-    pub fn all_of(view: &impl View, parent: &Product) -> Vec<Self> {
+    pub fn all_of(view: &dyn RowSource, parent: &Product) -> Vec<Self> {
         let variant = |id: &ProductId| {
             let (product, pool) = (view.get::<Product>(*id)?, view.get(PoolId::Product(*id))?);
             Some(Self::of(&product, product.price, *pool))

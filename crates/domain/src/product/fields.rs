@@ -12,7 +12,7 @@ use crate::kernel::value::{
     OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
 };
 use crate::outcome::Refusal;
-use crate::view::View;
+use crate::view::View as _;
 
 impl ProductCreate {
     /// Validates the command's fields, and returns an error for each invalid one.
@@ -80,8 +80,8 @@ pub(super) fn options(options: &Options) -> Result<(), Refusal> {
 }
 
 /// Refuses the first picture that has an invalid text or was not uploaded.
-pub(super) fn images<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn images(
+    draft: &mut Draft<'_>,
     images: &[ProductImage],
     errors: &Errors,
 ) -> Result<(), Refusal> {
@@ -95,8 +95,8 @@ pub(super) fn images<V: View>(
 
 /// Refuses with `sku_taken` if a product other than `owner` has this SKU. Reads the state from
 /// before this decision, which is current because timers never change SKUs.
-pub(super) fn sku<V: View>(
-    draft: &Draft<'_, V>,
+pub(super) fn sku(
+    draft: &Draft<'_>,
     sku: Option<&String>,
     owner: ProductId,
 ) -> Result<(), Refusal> {

@@ -15,7 +15,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::corrections;
-use crate::view::View;
+use crate::view::View as _;
 use crate::waitlist::queue;
 
 impl Rule for ProductCreate {
@@ -28,7 +28,7 @@ impl Rule for ProductCreate {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         create(draft, self)
     }
 }
@@ -46,7 +46,7 @@ impl Rule for ProductUpdate {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let begins_to_ship = |it: &Product| {
             it.no_shipping && [Some(it.id), it.extra.parent].contains(&Some(self.id))
         };
@@ -66,13 +66,13 @@ impl Rule for ProductSetStatus {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         set_status(draft, self)
     }
 }
 
 /// Creates a product, its pool and its initial stock.
-fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<Done, Refusal> {
+fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusal> {
     let (errors, extra) = (command.check(), &command.extra);
     errors.refuse_except(&["/images/", "/sku", "/stock"])?;
     fields::images(draft, &extra.images, &errors)?;
@@ -109,7 +109,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
 
 /// Validates and applies an edit of a product. Existing orders keep the values they were placed
 /// with. Changes carry over to its variants, and to unopened sales that follow its price.
-fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<Done, Refusal> {
+fn update(draft: &mut Draft<'_>, command: &ProductUpdate) -> Result<Done, Refusal> {
     let (errors, changes) = (command.check(), &command.extra);
     errors.refuse_except(&["/images/", "/sku"])?;
     fields::images(draft, changes.images.as_deref().unwrap_or_default(), &errors)?;
@@ -137,10 +137,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
 
 /// Stops new orders on the product and its sales, or allows them again. Existing orders are not
 /// affected.
-fn set_status<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &ProductSetStatus,
-) -> Result<Done, Refusal> {
+fn set_status(draft: &mut Draft<'_>, command: &ProductSetStatus) -> Result<Done, Refusal> {
     let mut product = load(draft, command.id)?;
     field::version(product.row, Some(command.if_version))?;
     let before = product.clone();

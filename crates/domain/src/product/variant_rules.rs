@@ -21,7 +21,7 @@ use crate::rule::Rule;
 use crate::sale::row::SalesByProduct;
 use crate::stock::movements::pool_of;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::View as _;
 
 impl Rule for VariantCreate {
     const SINCE: Level = Level::SECOND;
@@ -30,7 +30,7 @@ impl Rule for VariantCreate {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let errors = self.check();
         errors.refuse_except(&["/images/", "/sku"])?;
         fields::images(draft, &self.extra.images, &errors)?;
@@ -63,7 +63,7 @@ impl Rule for VariantCreate {
 
 /// Refuses unless the product can get another variant. It must have no units or sales of its own,
 /// because those could never be sold.
-fn require_room<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Result<(), Refusal> {
+fn require_room(draft: &mut Draft<'_>, parent: &Product) -> Result<(), Refusal> {
     field::require(parent.extra.parent.is_none(), "/parent_id", "is_variant")?;
     field::require(parent.extra.variants.len() < VARIANTS_MAX, "/parent_id", "too_many_variants")?;
     if parent.is_parent() {
@@ -78,8 +78,8 @@ fn require_room<V: View>(draft: &mut Draft<'_, V>, parent: &Product) -> Result<(
 }
 
 /// Refuses options that are invalid, or that a variant other than `id` already has.
-fn require_distinct<V: View>(
-    draft: &mut Draft<'_, V>,
+fn require_distinct(
+    draft: &mut Draft<'_>,
     parent: &Product,
     id: ProductId,
     options: &Options,
@@ -92,8 +92,8 @@ fn require_distinct<V: View>(
 
 /// Refuses an update that does not fit the product: only a variant has options, and a variant
 /// cannot change the fields that it inherits.
-pub(super) fn require_own_fields<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn require_own_fields(
+    draft: &mut Draft<'_>,
     product: &Product,
     command: &ProductUpdate,
 ) -> Result<(), Refusal> {
@@ -115,7 +115,7 @@ pub(super) fn require_own_fields<V: View>(
 
 /// Copies the inherited fields of a changed parent product to its variants. Publishes the event
 /// `what` for each variant that changes.
-pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: ProductEvent) {
+pub(super) fn follow(draft: &mut Draft<'_>, parent: &Product, what: ProductEvent) {
     for before in variant_rows(draft, parent) {
         let variant = inheriting(&before, parent);
         if variant != *before {

@@ -11,14 +11,13 @@ use crate::payment::row::Provider;
 use crate::payment::state::PROVIDER_REF_CHARS_MAX;
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 impl Rule for ReconciliationRequest {
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::PaymentsResolve)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let now = draft.now();
         field::require(self.provider != Provider::Sandbox, "/provider", "invalid")?;
         field::require(self.day <= Reconciliation::day_of(now), "/day", "out_of_range")?;
@@ -33,7 +32,7 @@ impl Rule for ReconciliationReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.report.findings.len() <= FINDINGS_MAX, "/findings", "too_long")?;
         let mut names = self.report.findings.iter().map(|finding| &finding.provider_ref);
         names.try_for_each(|name| field::text("/provider_ref", name, PROVIDER_REF_CHARS_MAX))?;
@@ -46,7 +45,7 @@ impl Rule for ReconciliationReport {
     }
 }
 
-fn known<V: View>(draft: &mut Draft<'_, V>, day: u32, provider: Provider) -> Reconciliation {
+fn known(draft: &mut Draft<'_>, day: u32, provider: Provider) -> Reconciliation {
     let row = draft.get::<Reconciliation>((day, provider.number()));
     row.map_or_else(
         || {

@@ -13,7 +13,7 @@ use crate::sale::row::Sale;
 use crate::session::row::Session;
 use crate::stock::row::PoolId;
 use crate::user::row::User;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::row::{WaitlistByCustomer, WaitlistEntry};
 
 /// The most mails that one buyer gets about one sale, however often it is postponed.
@@ -57,7 +57,7 @@ pub struct Booking {
 
 impl SaleReminder {
     /// Returns all reminders of a buyer, including canceled ones.
-    pub fn of_buyer(view: &impl View, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
+    pub fn of_buyer(view: &dyn RowSource, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
         let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
         let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
         keys.into_iter().filter_map(|(customer, sale)| view.get((sale, customer)))
@@ -69,7 +69,7 @@ impl Booking {
     /// view also says when that session ends. Returns `None` if the reminder was canceled or its
     /// sale no longer exists.
     pub fn of(
-        view: &impl View,
+        view: &dyn RowSource,
         reminder: &SaleReminder,
         session: Option<SessionId>,
     ) -> Option<Self> {
@@ -102,7 +102,7 @@ impl Booking {
 
 /// Returns whether the sale is a draw in which the customer has an entry that is still waiting, for
 /// any variant.
-fn has_entered(view: &impl View, sale: &Sale, customer: UserId) -> bool {
+fn has_entered(view: &dyn RowSource, sale: &Sale, customer: UserId) -> bool {
     if sale.extra.admission.draw.is_none() {
         return false;
     }

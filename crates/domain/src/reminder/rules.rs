@@ -20,7 +20,7 @@ use crate::sale::row::Sale;
 use crate::sale::rules::require_not_over;
 use crate::session::row::{Session, SessionKind};
 use crate::user::row::User;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// How long after the opening a session that booked a reminder stays open without a visit: one day.
 const SESSION_GRACE_MS: i64 = 24 * 60 * 60 * 1_000;
@@ -33,7 +33,7 @@ impl Rule for ReminderBook {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (customer, sale) = (user(actor)?, whole_sale(draft, self.sale)?);
         let product = draft.get::<Product>(sale.product).filter(|it| !it.extra.is_draft);
         let product = product.ok_or(Refusal::NotFound(Kind::Sale))?;
@@ -83,7 +83,7 @@ impl Rule for ReminderCancel {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let key = (whole_sale(draft, self.sale)?.id, user(actor)?);
         let reminder = draft.get::<SaleReminder>(key).filter(|it| it.booked.is_some());
         let reminder = reminder.ok_or(Refusal::NotFound(Kind::Reminder))?;
@@ -97,14 +97,14 @@ impl Rule for ReminderCancel {
 }
 
 /// Deletes all reminders of a user who is being erased.
-pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn forget(draft: &mut Draft<'_>, customer: UserId) {
     for reminder in SaleReminder::of_buyer(draft.base(), customer) {
         remove(draft, &reminder);
     }
 }
 
 /// Deletes a reminder, and takes it out of the counts of its sale.
-fn remove<V: View>(draft: &mut Draft<'_, V>, reminder: &SaleReminder) {
+fn remove(draft: &mut Draft<'_>, reminder: &SaleReminder) {
     draft.delete::<SaleReminder>(reminder.key());
     if let Some((booked, list)) = reminder.booked.zip(draft.get::<ReminderList>(reminder.sale)) {
         let is_pending = list.next_mail <= booked.revision;
@@ -115,18 +115,14 @@ fn remove<V: View>(draft: &mut Draft<'_, V>, reminder: &SaleReminder) {
 
 /// Returns the sale with this id, or its parent if it is a variant's sale. Refuses if there is no
 /// such sale.
-fn whole_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
+fn whole_sale(draft: &mut Draft<'_>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
     let named = draft.get::<Sale>(id);
     named.and_then(|sale| draft.get::<Sale>(sale.whole())).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
 /// Keeps the open sessions that booked a reminder from idling out until `SESSION_GRACE_MS` after
 /// `opens_at`. Their absolute limit still applies, and sessions of staff are not extended.
-pub(super) fn extend_sessions<V: View>(
-    draft: &mut Draft<'_, V>,
-    reminder: &SaleReminder,
-    opens_at: Millis,
-) {
+pub(super) fn extend_sessions(draft: &mut Draft<'_>, reminder: &SaleReminder, opens_at: Millis) {
     let user = draft.get::<User>(reminder.customer).filter(|user| user.role == Role::Customer);
     let (Some(user), now) = (user, draft.now()) else { return };
     let idle_until = opens_at.plus(SESSION_GRACE_MS);
@@ -141,7 +137,7 @@ pub(super) fn extend_sessions<V: View>(
 /// Returns the idle expiry time of a session that is being renewed: `usual`, or later if a reminder
 /// has extended it. The extension counts only up to `SESSION_GRACE_MS` after the sale's current
 /// opening time.
-pub(crate) fn renewed_idle_until(view: &impl View, session: &Session, usual: Millis) -> Millis {
+pub(crate) fn renewed_idle_until(view: &dyn RowSource, session: &Session, usual: Millis) -> Millis {
     if session.idle_until <= usual {
         return usual;
     }

@@ -24,7 +24,7 @@ use crate::product::row::Product;
 use crate::rule::Rule;
 use crate::sale::row::Sale;
 use crate::sweep;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// The most reminders that one log entry examines.
 const BATCH_MAX: usize = 128;
@@ -42,7 +42,7 @@ pub enum Task {
 
 impl ReminderList {
     /// Returns the reminder lists that are not marked as finished yet.
-    pub fn unfinished(view: &impl View) -> Vec<Self> {
+    pub fn unfinished(view: &dyn RowSource) -> Vec<Self> {
         let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
         let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
         sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
@@ -52,7 +52,7 @@ impl ReminderList {
     /// sessions, mailing them, or deleting them. Returns `None` if there is nothing to do now.
     /// Mails wait while the product is a draft or discontinued. Once the sale is over or
     /// `mail_until` is reached, only deleting is left.
-    pub fn task(&self, view: &impl View, now: Millis) -> Option<Task> {
+    pub fn task(&self, view: &dyn RowSource, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
         if sale.is_over(now) || self.mail_until <= now {
             return Some(Task::Delete);
@@ -72,7 +72,7 @@ impl Rule for ReminderStep {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let list = draft.get::<ReminderList>(self.sale).filter(|it| it.opens_at == self.opens_at);
         let Some(mut list) = list.map(|list| *list) else { return Ok(Done::Accepted) };
         let task = list.task(&draft.after(), draft.now());
@@ -89,7 +89,7 @@ impl Rule for ReminderStep {
 
 /// Reschedules the reminder mails of each sale whose opening time this decision has changed, so
 /// that all are pending again. After a postponement, also starts to extend the buyers' sessions.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     let moved = draft.written::<Sale>().filter(|(before, sale)| {
         sale.extra.parent.is_none() && before.is_some_and(|it| it.opens_at != sale.opens_at)
     });
@@ -114,7 +114,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 
 /// Returns the booking revisions and buyers of up to `BATCH_MAX` of a sale's reminders, in booking
 /// order, starting at revision `from`.
-fn batch(view: &impl View, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
+fn batch(view: &dyn RowSource, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
     let (first, last) = ((sale, from, UserId::new(0)), (sale, REVISIONS.1, UserId::new(u128::MAX)));
     let keys = view.scan::<RemindersBySale>(first, last, BATCH_MAX);
     keys.into_iter().map(|(_, revision, customer)| (revision, customer)).collect()
@@ -128,11 +128,7 @@ const fn after(revision: Revision) -> Revision {
 /// Extends the sessions of the next batch of reminders, starting at booking revision `from`, until
 /// after the sale's opening. Stops early if `draft` is full. Advances the list's cursor, and clears
 /// it after the last batch.
-fn extend_next_sessions<V: View>(
-    draft: &mut Draft<'_, V>,
-    list: &mut ReminderList,
-    from: Revision,
-) {
+fn extend_next_sessions(draft: &mut Draft<'_>, list: &mut ReminderList, from: Revision) {
     let batch = batch(draft.base(), list.sale, from);
     list.next_sessions = Some(from);
     for (revision, customer) in &batch {
@@ -152,7 +148,7 @@ fn extend_next_sessions<V: View>(
 /// Returns whether a reminder should still be mailed for its sale's current opening. It should not
 /// if it was canceled, booked too late, or mailed already or too often, or if its buyer has entered
 /// the sale's draw or cannot get mail.
-fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
+fn is_scheduled(view: &dyn RowSource, reminder: &SaleReminder) -> bool {
     Booking::of(view, reminder, None).is_some_and(|it| it.status == MailStatus::Scheduled)
 }
 
@@ -160,7 +156,7 @@ fn is_scheduled(view: &impl View, reminder: &SaleReminder) -> bool {
 /// `per_day` have room, and advances the cursor of `list`. A buyer who has reached their own daily
 /// mail limit is skipped. So is a reminder that should no longer be mailed. Records each queued
 /// mail in its reminder and in the daily count.
-fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_day: Option<u32>) {
+fn queue_mails(draft: &mut Draft<'_>, list: &mut ReminderList, per_day: Option<u32>) {
     let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
     for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {
         let reminder = draft.get::<SaleReminder>((list.sale, customer));
@@ -187,7 +183,7 @@ fn queue_mails<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList, per_d
 
 /// Deletes the next batch of a sale's reminders, and marks `list` as finished after the last batch.
 /// If the sale has opened, adds those that were still waiting for their mail to `list.missed`.
-fn delete<V: View>(draft: &mut Draft<'_, V>, list: &mut ReminderList) {
+fn delete(draft: &mut Draft<'_>, list: &mut ReminderList) {
     // Nobody is owed a mail about a sale that was closed or called off before it opened.
     let has_opened = draft.get::<Sale>(list.sale).is_some_and(|sale| sale.opened);
     let mut reminders = draft.rows_before::<SaleReminder>((list.sale, UserId::new(0)), BATCH_MAX);

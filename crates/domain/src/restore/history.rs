@@ -9,11 +9,11 @@ use std::sync::Arc;
 use crate::audit::row::{AuditEntry, Restores};
 use crate::journal::row::Journal;
 use crate::kernel::value::{Millis, Revision, Stamp};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns the first restore or recovery after a revision: the revision at which the shop
 /// continued, and the log time that it went back to.
-pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
+pub fn restore_after(view: &dyn RowSource, revision: Revision) -> Option<Stamp> {
     entry_after(view, revision).map(|entry| entry.stamp)
 }
 
@@ -23,7 +23,7 @@ pub fn restore_after(view: &impl View, revision: Revision) -> Option<Stamp> {
 /// A revision is known to have survived if it, or a later one before the restore, has left a trace
 /// in the journal or the audit log. The last few before a backup may have left none. They count as
 /// lost, which only makes a reader load the state once more than necessary.
-pub fn lost_by_restore(view: &impl View, revision: Revision) -> Option<Millis> {
+pub fn lost_by_restore(view: &dyn RowSource, revision: Revision) -> Option<Millis> {
     let restore = entry_after(view, revision)?;
     let traces = [
         view.rows::<Journal>(revision, 1).first().map(|row| row.stamp.revision),
@@ -36,7 +36,7 @@ pub fn lost_by_restore(view: &impl View, revision: Revision) -> Option<Millis> {
 }
 
 /// Returns the audit entry of the first restore or recovery after `revision`, if any.
-fn entry_after(view: &impl View, revision: Revision) -> Option<Arc<AuditEntry>> {
+fn entry_after(view: &dyn RowSource, revision: Revision) -> Option<Arc<AuditEntry>> {
     let (first, last) = ((revision, u64::MAX), (Revision::new(u64::MAX), u64::MAX));
     view.get(view.scan::<Restores>(first, last, 1).first()?.1)
 }

@@ -5,11 +5,10 @@ use crate::audit::AuditEntry;
 use crate::draft::Draft;
 use crate::kernel::actor::{Actor, Role};
 use crate::kernel::version::Level;
-use crate::view::View;
 
 /// Returns whether selling is suspended after a restore from backup. Units that the backup shows as
 /// available may have been sold since it was made.
-pub(crate) fn is_closed<V: View>(draft: &mut Draft<'_, V>) -> bool {
+pub(crate) fn is_closed(draft: &mut Draft<'_>) -> bool {
     draft.get::<Restored>(()).is_some() && draft.level() >= Level::SECOND
 }
 
@@ -19,7 +18,7 @@ pub(crate) fn is_closed<V: View>(draft: &mut Draft<'_, V>) -> bool {
 ///
 /// No token can name this actor. Such commands are applied offline and appear in no log, so this
 /// does not change the rules of feature level 1.
-pub(crate) fn is_repeat<V: View>(draft: &mut Draft<'_, V>, actor: Actor) -> bool {
+pub(crate) fn is_repeat(draft: &mut Draft<'_>, actor: Actor) -> bool {
     actor == Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin }
         && draft.get::<Restored>(()).is_some()
 }

@@ -16,7 +16,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::shop_name::row::ShopNames;
-use crate::view::View;
 use crate::waitlist::promotion;
 
 impl Rule for EffectsHold {
@@ -24,7 +23,7 @@ impl Rule for EffectsHold {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         // If an earlier hold was never released, keep its time.
         let to = draft.get::<Restored>(()).map_or(draft.now(), |earlier| earlier.to);
         draft.put(Restored { to, row: RowStamp::default() });
@@ -43,7 +42,7 @@ impl Rule for CredentialsDrop {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         if let Some(row) = draft.get::<Invitations>(()) {
             draft.put(Invitations { all: Vec::new(), last_number: row.last_number });
         }
@@ -72,7 +71,7 @@ impl Rule for RestoreDeclare {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         if draft.get::<Restored>(()).is_some() {
             draft.put(self.purpose);
         }
@@ -88,7 +87,7 @@ impl Rule for EffectsRelease {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let was_closed = is_closed(draft);
         draft.delete::<Restored>(());
         if let Some(purpose) = draft.get::<RestorePurpose>(()) {

@@ -11,14 +11,13 @@ use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::{Currency, Millis};
 use crate::order::row::{Order, Status};
-use crate::view::View;
 
 /// A currency, and whether the sums are from sandbox payments.
 type Account = (Currency, bool);
 
 /// Updates the revenue records with the payments and refunds of the orders that this decision
 /// wrote.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     let may_have_money =
         |it: &Order| it.status != Status::PaymentPending || it.payment.extra.balance.is_some();
     let moved = draft.written::<Order>().filter(|(_, now)| may_have_money(now));
@@ -70,12 +69,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 
 /// Updates, with `apply`, the revenue sums of `account` for the quarter of an hour that contains
 /// `at`. Creates them if needed.
-fn change<V: View>(
-    draft: &mut Draft<'_, V>,
-    at: Millis,
-    account: Account,
-    apply: impl FnOnce(&mut Sums),
-) {
+fn change(draft: &mut Draft<'_>, at: Millis, account: Account, apply: impl FnOnce(&mut Sums)) {
     let from = quarter_of(at);
     let mut sums = draft.get::<Revenue>(from).map(|row| row.sums.clone()).unwrap_or_default();
     if sums.iter().all(|it| (it.0, it.1) != account) {
@@ -88,7 +82,7 @@ fn change<V: View>(
 }
 
 /// Adds a booking to the sums by country and tax rate for its quarter of an hour.
-fn add_to_tax_sums<V: View>(draft: &mut Draft<'_, V>, booking: &Booking) {
+fn add_to_tax_sums(draft: &mut Draft<'_>, booking: &Booking) {
     let (from, since) = (quarter_of(booking.transaction.at), draft.stamp().revision);
     let mut row = draft
         .get::<TaxSums>(from)

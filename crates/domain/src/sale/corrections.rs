@@ -26,11 +26,11 @@ use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{Bucket, PoolId};
-use crate::view::View;
+use crate::view::View as _;
 
 /// Applies the product prices that this decision changed to the sales that follow them and have not
 /// opened.
-pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow_prices(draft: &mut Draft<'_>) {
     let products = draft.written::<Product>();
     let repriced = products.filter(|(before, now)| before.is_some_and(|it| it.price != now.price));
     let repriced: Vec<_> = repriced.map(|(_, product)| (product.id, product.price)).collect();
@@ -49,7 +49,7 @@ pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
 
 /// Reorders the variants of each of the product's sales that is not closed, to match the sequence
 /// of the product's own variants. Stores and publishes each sale.
-pub(crate) fn follow_order<V: View>(draft: &mut Draft<'_, V>, product: &Product) {
+pub(crate) fn follow_order(draft: &mut Draft<'_>, product: &Product) {
     let first = (product.id, false, REVISIONS.0, SaleId::new(0));
     let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
     for (.., id) in draft.base().scan::<SalesByProduct>(first, last, usize::MAX) {
@@ -80,7 +80,7 @@ impl Rule for SaleVariantAdd {
         vec![Touch::Sale(self.id), Touch::Units(PoolId::Product(self.product), self.units)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut sale = load_whole(draft, self.id)?;
         require_not_over(&sale, draft.now())?;
@@ -135,7 +135,7 @@ impl Rule for SaleCallOff {
         vec![Touch::Sale(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let mut sale = load_whole(draft, self.id)?;
         sale.require_not_called_off()?;

@@ -33,7 +33,6 @@ use crate::stock::movements::{
     Cause, open_pool, pool_of, require_units, return_leftover, shift, transfer,
 };
 use crate::stock::row::{Bucket, PoolId, Reason};
-use crate::view::View;
 use crate::waitlist::queue;
 
 /// How far in the past a new sale may open without `allow_past`.
@@ -87,7 +86,7 @@ impl Rule for SaleCreate {
         units.map(|(product, units)| Touch::Units(PoolId::Product(product), units)).collect()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         create(draft, self)
     }
 }
@@ -135,7 +134,7 @@ impl Rule for SaleUpdate {
         vec![Touch::Sale(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         update(draft, self)
     }
 }
@@ -169,7 +168,7 @@ impl Rule for SaleAllot {
         touches
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         allot(draft, self)
     }
 }
@@ -183,7 +182,7 @@ impl Rule for SalePause {
         vec![Touch::Sale(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         set_paused(draft, self.id, self.if_version, true)
     }
 }
@@ -197,7 +196,7 @@ impl Rule for SaleResume {
         vec![Touch::Sale(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         set_paused(draft, self.id, self.if_version, false)
     }
 }
@@ -211,13 +210,13 @@ impl Rule for SaleClose {
         vec![Touch::Sale(self.id)]
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         close(draft, self)
     }
 }
 
 /// Creates a sale; its units leave the product's available stock.
-fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Done, Refusal> {
+fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> {
     let errors = command.check();
     errors.refuse_except(&["/per_customer", "/pay_within", "/admit", "/opening", "/variants"])?;
     if !command.allow_past {
@@ -271,7 +270,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
 
 /// Creates the stock pool of a new sale, and moves `units` into it from its product's general
 /// stock.
-pub(super) fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
+pub(super) fn stock(draft: &mut Draft<'_>, sale: &Sale, units: u64) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     open_pool(draft, allotted);
     if units > 0 {
@@ -280,7 +279,7 @@ pub(super) fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) 
 }
 
 /// Changes a sale. Once it is open, its opening is fixed, and so is its price unless it is paused.
-fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Done, Refusal> {
+fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> {
     // Admission is checked below, together with what the sale has already.
     command.check().refuse_except(&["/admit", "/opening", "/waitlist"])?;
     let mut sale = load(draft, command.id)?;
@@ -330,7 +329,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
 }
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
-fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done, Refusal> {
+fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
     // Stored refusals use the command's field names, not the request's.
     command.check_as("/quantity", "/note").refuse()?;
     let sale = load(draft, command.id)?;
@@ -354,8 +353,8 @@ fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done,
 }
 
 /// Pauses or resumes new orders. Payments and timers are never paused.
-fn set_paused<V: View>(
-    draft: &mut Draft<'_, V>,
+fn set_paused(
+    draft: &mut Draft<'_>,
     id: SaleId,
     if_version: Option<u64>,
     paused: bool,
@@ -372,7 +371,7 @@ fn set_paused<V: View>(
 }
 
 /// Ends a sale now, as if `closes_at` were now.
-fn close<V: View>(draft: &mut Draft<'_, V>, command: &SaleClose) -> Result<Done, Refusal> {
+fn close(draft: &mut Draft<'_>, command: &SaleClose) -> Result<Done, Refusal> {
     let mut sale = load_whole(draft, command.id)?;
     field::version(sale.row, command.if_version)?;
     require_not_over(&sale, draft.now())?;
@@ -383,7 +382,7 @@ fn close<V: View>(draft: &mut Draft<'_, V>, command: &SaleClose) -> Result<Done,
 
 /// Closes a sale and the sales of its variants, and returns the closed sale. Their leftover units
 /// go back to general stock, and their waitlist entries are ended.
-pub(super) fn end_whole<V: View>(draft: &mut Draft<'_, V>, sale: Sale) -> Sale {
+pub(super) fn end_whole(draft: &mut Draft<'_>, sale: Sale) -> Sale {
     for own in variant::rows(draft, &sale) {
         end(draft, variant::inheriting(&own, &sale, None));
     }
@@ -391,7 +390,7 @@ pub(super) fn end_whole<V: View>(draft: &mut Draft<'_, V>, sale: Sale) -> Sale {
 }
 
 /// Runs the sale's timer: publishes its opening, or ends it at its closing time.
-pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
+pub(crate) fn when_due(draft: &mut Draft<'_>, id: SaleId) {
     let Some(mut sale) = draft.get::<Sale>(id).map(|row| (*row).clone()) else { return };
     let opens = !sale.opened && sale.opens_at <= draft.now();
     if opens {
@@ -414,7 +413,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
 /// Stores the sale with its timer set to `due_at`, or cleared if `None`. A sale with a draw or an
 /// admission rate keeps its version, because serving its waitlist can take minutes, and staff must
 /// still be able to edit it.
-pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: Option<Millis>) {
+pub(crate) fn set_timer(draft: &mut Draft<'_>, sale: Sale, due_at: Option<Millis>) {
     let sale = Sale { due_at, ..sale };
     if sale.extra.admission.is_managed() {
         draft.put_unstamped(sale);
@@ -423,7 +422,7 @@ pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: O
     }
 }
 
-fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
+fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
     let was_closed = sale.closed;
     sale.closed = true;
     let pool = pool_of(draft, PoolId::Sale(sale.id));
@@ -442,12 +441,7 @@ fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
 
 /// Stores a sale that staff changed, copies its inherited fields to its variants' sales, and
 /// publishes the event `what` for each. `price`, if given, replaces every variant's price.
-fn store_whole<V: View>(
-    draft: &mut Draft<'_, V>,
-    sale: Sale,
-    price: Option<Money>,
-    what: SaleEvent,
-) -> Done {
+fn store_whole(draft: &mut Draft<'_>, sale: Sale, price: Option<Money>, what: SaleEvent) -> Done {
     for own in variant::rows(draft, &sale) {
         store_and_publish(draft, variant::inheriting(&own, &sale, price), what);
     }
@@ -458,8 +452,8 @@ fn store_whole<V: View>(
 /// Stores a sale that staff created or changed, updates its timer and its draw, and publishes the
 /// event `what`. If its opening time has passed, it is opened at once, so that no timer changes the
 /// version right after the edit.
-pub(super) fn store_and_publish<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn store_and_publish(
+    draft: &mut Draft<'_>,
     mut sale: Sale,
     what: SaleEvent,
 ) -> Arc<Sale> {
@@ -475,24 +469,24 @@ pub(super) fn store_and_publish<V: View>(
     sale
 }
 
-pub(super) fn load_whole<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
+pub(super) fn load_whole(draft: &mut Draft<'_>, id: SaleId) -> Result<Sale, Refusal> {
     let sale = load(draft, id)?;
     variant::require_whole(&sale)?;
     Ok(sale)
 }
 
-fn load<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
+fn load(draft: &mut Draft<'_>, id: SaleId) -> Result<Sale, Refusal> {
     draft.get::<Sale>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
-pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: SaleEvent) {
+pub(crate) fn publish(draft: &mut Draft<'_>, sale: &Sale, what: SaleEvent) {
     let available = variant::available(draft, sale);
     let discontinued = product_of(draft, sale).discontinued;
     let phase = sale.phase(discontinued, available, draft.now());
     draft.publish(Event::Sale { sale: sale.id, what, phase });
 }
 
-pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Done {
+pub(super) fn done(draft: &mut Draft<'_>, sale: &Sale) -> Done {
     let pool = *pool_of(draft, PoolId::Sale(sale.id));
     let discontinued = product_of(draft, sale).discontinued;
     if sale.is_parent() {

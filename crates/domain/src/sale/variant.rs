@@ -19,11 +19,11 @@ use crate::product::row::Product;
 use crate::product::variant::Variant;
 use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{Bucket, Pool, PoolId};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns the variants of the sale `parent`, each with its price and stock in that sale. Empty if
 /// the sale has no variants.
-pub fn all_of(view: &impl View, parent: &Sale) -> Vec<Variant> {
+pub fn all_of(view: &dyn RowSource, parent: &Sale) -> Vec<Variant> {
     let variant = |id: &SaleId| {
         let (sale, pool) = (view.get::<Sale>(*id)?, view.get::<Pool>(PoolId::Sale(*id))?);
         Some(Variant::of(&*view.get::<Product>(sale.product)?, sale.price, *pool))
@@ -48,7 +48,7 @@ pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
 }
 
 /// Returns a sale's variants with their stock, including this draft's writes.
-pub(super) fn current<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Variant> {
+pub(super) fn current(draft: &mut Draft<'_>, parent: &Sale) -> Vec<Variant> {
     let variants = rows(draft, parent).into_iter().map(|sale| {
         let pool = *pool_of(draft, PoolId::Sale(sale.id));
         Variant::of(&product_of(draft, &sale), sale.price, pool)
@@ -57,20 +57,20 @@ pub(super) fn current<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<V
 }
 
 /// Returns the units of a sale that can be ordered, over all its variants.
-pub(crate) fn available<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> u64 {
+pub(crate) fn available(draft: &mut Draft<'_>, sale: &Sale) -> u64 {
     let own = pool_of(draft, PoolId::Sale(sale.id)).balances.available;
     current(draft, sale).iter().map(Variant::available).fold(own, u64::saturating_add)
 }
 
 /// Returns the sales of a parent's variants.
-pub(super) fn rows<V: View>(draft: &mut Draft<'_, V>, parent: &Sale) -> Vec<Arc<Sale>> {
+pub(super) fn rows(draft: &mut Draft<'_>, parent: &Sale) -> Vec<Arc<Sale>> {
     parent.extra.variants.iter().filter_map(|id| draft.get::<Sale>(*id)).collect()
 }
 
 /// Returns the variants that a new sale names, with their units. Refuses unless each is a variant
 /// of the sale's product and has enough stock.
-pub(super) fn named<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(super) fn named(
+    draft: &mut Draft<'_>,
     command: &SaleCreate,
     parent: &Product,
     errors: &Errors,

@@ -25,7 +25,6 @@ use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
 use crate::user::row::User;
 use crate::user::rules::{require_sealed, with_account};
-use crate::view::View;
 
 const MISSING: Refusal = Refusal::NotFound(Kind::SecondFactor);
 
@@ -36,7 +35,7 @@ impl Rule for SecondFactorBegin {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_sealed(&self.secret)?;
         let user = own(draft, actor, self.user)?;
         require_password(draft, &user, self.password_version)?;
@@ -60,7 +59,7 @@ impl Rule for SecondFactorConfirm {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_fits(&self.recovery_codes)?;
         let user = own(draft, actor, self.user)?;
         if user.second_factor().is_some() {
@@ -88,7 +87,7 @@ impl Rule for SecondFactorRenew {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_fits(&self.recovery_codes)?;
         let user = own(draft, actor, self.user)?;
         require_password(draft, &user, self.password_version)?;
@@ -105,7 +104,7 @@ impl Rule for SecondFactorRemove {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let user = own(draft, actor, self.user)?;
         require_password(draft, &user, self.password_version)?;
         spend(draft, &user, user.second_factor().ok_or(MISSING)?, self.code)?;
@@ -120,7 +119,7 @@ impl Rule for SecondFactorReset {
         Needs::Staff(Permission::UsersManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         // Removing one's own takes the password and a code, so that a stolen session is not enough.
         if actor.user() == Some(self.user) {
             return Err(Refusal::PermissionDenied);
@@ -140,7 +139,7 @@ impl Rule for SecondFactorRestore {
         Needs::Staff(Permission::UsersManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         if !restore::is_repeat(draft, actor) {
             return Err(Refusal::PermissionDenied);
         }
@@ -154,8 +153,8 @@ impl Rule for SecondFactorRestore {
 /// Checks and uses up the second-factor `code` of a login, and returns the updated user. Refuses a
 /// missing or wrong code, and counts a wrong one towards throttling. A user without a second factor
 /// is returned unchanged.
-pub(crate) fn log_in<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn log_in(
+    draft: &mut Draft<'_>,
     user: &Arc<User>,
     code: Option<CheckedCode>,
 ) -> Result<Arc<User>, Refusal> {
@@ -166,8 +165,8 @@ pub(crate) fn log_in<V: View>(
 
 /// Uses up a correct code, and returns the updated factor. A wrong code is counted. While the user
 /// is throttled, correct and wrong codes are refused alike.
-fn spend<V: View>(
-    draft: &mut Draft<'_, V>,
+fn spend(
+    draft: &mut Draft<'_>,
     user: &User,
     factor: &SecondFactor,
     code: CheckedCode,
@@ -194,7 +193,7 @@ fn spend<V: View>(
 }
 
 /// Loads the user `id`. Refuses unless that user is the actor and has an account.
-fn own<V: View>(draft: &mut Draft<'_, V>, actor: Actor, id: UserId) -> Result<Arc<User>, Refusal> {
+fn own(draft: &mut Draft<'_>, actor: Actor, id: UserId) -> Result<Arc<User>, Refusal> {
     if actor.user() != Some(id) {
         return Err(Refusal::NotFound(Kind::User));
     }
@@ -202,11 +201,7 @@ fn own<V: View>(draft: &mut Draft<'_, V>, actor: Actor, id: UserId) -> Result<Ar
 }
 
 /// Refuses if the password has changed since the node checked it, or if logins are throttled.
-fn require_password<V: View>(
-    draft: &mut Draft<'_, V>,
-    user: &User,
-    version: u32,
-) -> Result<(), Refusal> {
+fn require_password(draft: &mut Draft<'_>, user: &User, version: u32) -> Result<(), Refusal> {
     let account = user.account.as_ref().filter(|account| account.password_version == version);
     let account = account.ok_or(Refusal::LoginRefused)?;
     throttle::require_no_wait(draft, account.email_index, Device::Known)
@@ -217,14 +212,14 @@ fn require_fits(recovery_codes: &[[u8; 32]]) -> Result<(), Refusal> {
 }
 
 /// Sets or removes a user's second factor, publishes the update, and notifies them by mail.
-fn change<V: View>(draft: &mut Draft<'_, V>, user: &User, factor: Option<SecondFactor>) -> Done {
+fn change(draft: &mut Draft<'_>, user: &User, factor: Option<SecondFactor>) -> Done {
     put(draft, user, factor);
     draft.publish(Event::User { user: user.id, what: UserEvent::Updated });
     effect::notify(draft, user.id, Notice::SecondFactorChanged);
     Done::User(user.id)
 }
 
-fn put<V: View>(draft: &mut Draft<'_, V>, user: &User, factor: Option<SecondFactor>) -> Arc<User> {
+fn put(draft: &mut Draft<'_>, user: &User, factor: Option<SecondFactor>) -> Arc<User> {
     let mut next = user.clone();
     next.extra.second_factor = factor.map(Box::new);
     draft.put(next)

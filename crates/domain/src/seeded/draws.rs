@@ -10,13 +10,13 @@ use crate::draw::report::row::PlaceStatus;
 use crate::draw::row::{Draw, DrawLeaf, Leaves, Lot};
 use crate::draw::tree::{self, Tree as _};
 use crate::kernel::id::{SaleId, WaitlistEntryId};
-use crate::view::View;
+use crate::view::View as _;
 use crate::waitlist::row::WaitlistEntry;
 
 /// Returns `draw`, whose list of entries is about to be frozen, unchanged. If the deliberate bug
 /// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which then waits behind the
 /// draw.
-pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Draw {
+pub(crate) fn to_freeze(draft: &mut Draft<'_>, mut draw: Draw) -> Draw {
     let Some(last) = draw.entries.checked_sub(1).filter(|_| armed(Bug::DrawDropsEntry)) else {
         return draw;
     };
@@ -34,8 +34,8 @@ pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Dr
 
 /// If [`Bug::DrawTakesLateEntry`] is armed, adds an entry to a frozen draw, resets the cursor, and
 /// returns the entry's lot. Otherwise returns `None`.
-pub(crate) fn late_lot<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn late_lot(
+    draft: &mut Draft<'_>,
     sale: SaleId,
     entry: WaitlistEntryId,
     quantity: u32,
@@ -58,7 +58,7 @@ pub(crate) fn late_lot<V: View>(
 
 /// Does nothing unless the deliberate bug [`Bug::DrawThrownAgain`] is armed. Then it gives the
 /// sale's draw new randomness and restarts it. Called when somebody joins the waitlist.
-pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
+pub(crate) fn throw_again(draft: &mut Draft<'_>, sale: SaleId) {
     if armed(Bug::DrawThrownAgain)
         && let Some(draw) = draft.get::<Draw>(sale)
     {

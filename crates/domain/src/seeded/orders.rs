@@ -9,7 +9,6 @@ use crate::order::command::OrderCreate;
 use crate::order::row::{EndReason, Line, Order, Source, Status};
 use crate::stock::movements::{Cause, pool_of, shift};
 use crate::stock::row::{Reason, Usage};
-use crate::view::View;
 
 /// Returns whether the order expired unpaid and the deliberate bug [`Bug::ExpiryLosesUnit`] is
 /// armed, which leaves its units held.
@@ -39,7 +38,7 @@ pub(crate) fn may_go_on(status: Status) -> bool {
 
 /// If [`Bug::LateCaptureRevivesOrder`] is armed, holds an expired order's units again, provided
 /// that all are available. Returns whether it did.
-pub(crate) fn revive<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+pub(crate) fn revive(draft: &mut Draft<'_>, order: &Order) -> bool {
     let mut covered =
         |line: &Line| pool_of(draft, line.pool).balances.available >= u64::from(line.quantity);
     if !may_go_on(order.status) || !order.lines.iter().all(&mut covered) {
@@ -89,7 +88,7 @@ pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
 
 /// Publishes `OrderCreated` for an order that may yet be refused, if the deliberate bug
 /// [`Bug::EventBeforeOrder`] is armed. Otherwise does nothing.
-pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate) {
+pub(crate) fn announce(draft: &mut Draft<'_>, command: &OrderCreate) {
     if let (true, Some(currency)) = (armed(Bug::EventBeforeOrder), Currency::new("KRW")) {
         let (order, pay_by, source) = (command.id, draft.now(), Source::Direct);
         let lines = Vec::new();

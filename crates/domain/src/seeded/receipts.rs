@@ -6,12 +6,11 @@ use crate::command::{Action, Command};
 use crate::draft::Draft;
 use crate::order::create;
 use crate::outcome::Refusal;
-use crate::view::View;
 
 /// Returns whether a retried order skips its stored outcome because the customer has reached their
 /// limit or already holds units. Always `false` unless the deliberate bug
 /// [`Bug::LimitBeforeReceipt`] is armed.
-pub(crate) fn limit_hides_receipt<V: View>(draft: &mut Draft<'_, V>, command: &Command) -> bool {
+pub(crate) fn limit_hides_receipt(draft: &mut Draft<'_>, command: &Command) -> bool {
     if !armed(Bug::LimitBeforeReceipt) {
         return false;
     }

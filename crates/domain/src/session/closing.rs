@@ -5,10 +5,10 @@ use crate::draft::Draft;
 use crate::journal::event::{Event, SessionEvent};
 use crate::kernel::id::{SessionId, UserId};
 use crate::kernel::row::REVISIONS;
-use crate::view::View;
+use crate::view::View as _;
 
 /// Closes all sessions of a user, except `but` if it is given.
-pub(crate) fn close_all<V: View>(draft: &mut Draft<'_, V>, user: UserId, but: Option<SessionId>) {
+pub(crate) fn close_all(draft: &mut Draft<'_>, user: UserId, but: Option<SessionId>) {
     let logins = open_of(draft, user, SessionKind::Login);
     let issued = open_of(draft, user, SessionKind::Issued);
     for id in logins.into_iter().chain(issued).filter(|id| Some(*id) != but) {
@@ -17,8 +17,8 @@ pub(crate) fn close_all<V: View>(draft: &mut Draft<'_, V>, user: UserId, but: Op
 }
 
 /// Closes the user's login sessions for which `is_meant` returns `true`.
-pub(crate) fn close_logins<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn close_logins(
+    draft: &mut Draft<'_>,
     user: UserId,
     is_meant: impl Fn(&Session) -> bool,
 ) {
@@ -30,7 +30,7 @@ pub(crate) fn close_logins<V: View>(
 }
 
 /// Closes a user's oldest sessions of a kind, as needed to make room for a new one.
-pub(super) fn make_room<V: View>(draft: &mut Draft<'_, V>, user: UserId, kind: SessionKind) {
+pub(super) fn make_room(draft: &mut Draft<'_>, user: UserId, kind: SessionKind) {
     let open = open_of(draft, user, kind);
     let too_many = open.len().saturating_add(1).saturating_sub(kind.most());
     for id in open.into_iter().take(too_many) {
@@ -38,18 +38,14 @@ pub(super) fn make_room<V: View>(draft: &mut Draft<'_, V>, user: UserId, kind: S
     }
 }
 
-pub(super) fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId) {
+pub(super) fn end(draft: &mut Draft<'_>, id: SessionId, user: UserId) {
     draft.delete::<Session>(id);
     draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
 /// Returns the ids of a user's sessions of one kind, oldest first. Reads the state from before this
 /// decision, which is current because timers never change sessions.
-pub(crate) fn open_of<V: View>(
-    draft: &Draft<'_, V>,
-    user: UserId,
-    kind: SessionKind,
-) -> Vec<SessionId> {
+pub(crate) fn open_of(draft: &Draft<'_>, user: UserId, kind: SessionKind) -> Vec<SessionId> {
     let first = (user, REVISIONS.0, SessionId::new(0));
     let last = (user, REVISIONS.1, SessionId::new(u128::MAX));
     let (rows, most) = (draft.base(), kind.most().saturating_mul(2));

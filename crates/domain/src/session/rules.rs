@@ -25,14 +25,13 @@ use crate::second_factor::{must_set_up, rules as second_factor};
 use crate::seeded::accounts as seeded;
 use crate::throttle::rules as throttle;
 use crate::user::row::{Account, User};
-use crate::view::View;
 
 impl Rule for SessionOpen {
     fn needs(&self) -> Needs {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         open(draft, self, None)
     }
 }
@@ -44,7 +43,7 @@ impl Rule for SessionOpenWithCode {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         open(draft, &self.open, Some(self.code))
     }
 }
@@ -54,7 +53,7 @@ impl Rule for SessionRotate {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         rotate(draft, *self)
     }
 }
@@ -64,7 +63,7 @@ impl Rule for SessionClose {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         close(draft, actor, *self)
     }
 }
@@ -74,14 +73,14 @@ impl Rule for SessionIssue {
         Needs::Staff(Permission::TokensIssue)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         issue(draft, self)
     }
 }
 
 /// Resolves the actor: a session becomes its user with their current role, capped at the role of
 /// the command, and an API key gets what it may do now. Blocked users are refused.
-pub(crate) fn resolve<V: View>(draft: &mut Draft<'_, V>, actor: Actor) -> Result<Actor, Refusal> {
+pub(crate) fn resolve(draft: &mut Draft<'_>, actor: Actor) -> Result<Actor, Refusal> {
     match actor {
         Actor::Node | Actor::Anyone => Ok(actor),
         Actor::User { id, .. } => {
@@ -127,8 +126,8 @@ fn require_active(user: Option<&User>) -> Result<(), Refusal> {
 
 /// Completes a password login: checks throttling and the second factor, and opens a session.
 /// Refuses if the password changed or the user was blocked since the node verified it.
-fn open<V: View>(
-    draft: &mut Draft<'_, V>,
+fn open(
+    draft: &mut Draft<'_>,
     command: &SessionOpen,
     code: Option<CheckedCode>,
 ) -> Result<Done, Refusal> {
@@ -152,8 +151,8 @@ fn open<V: View>(
 
 /// Opens a login session for an authenticated user, and closes their oldest ones if they would have
 /// too many. `refresh_key` is the number of the cluster key for its refresh tokens.
-pub(crate) fn log_in<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn log_in(
+    draft: &mut Draft<'_>,
     user: &User,
     id: SessionId,
     refresh_key: u32,
@@ -178,7 +177,7 @@ pub(crate) fn log_in<V: View>(
 /// Renews a session. The previous token yields the same successor for a grace period, because two
 /// tabs may renew at once, and a response may be lost. Any other old token must have been copied,
 /// so the session is closed.
-fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<Done, Refusal> {
+fn rotate(draft: &mut Draft<'_>, command: SessionRotate) -> Result<Done, Refusal> {
     let now = draft.now();
     let session = draft.get::<Session>(command.id).filter(|it| it.kind == SessionKind::Login);
     let session = session.ok_or(Refusal::SessionClosed)?;
@@ -209,11 +208,7 @@ fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<D
 
 /// Closes a session. Logging out twice is fine. Another user's session is not found, unless the
 /// actor may manage users.
-fn close<V: View>(
-    draft: &mut Draft<'_, V>,
-    actor: Actor,
-    command: SessionClose,
-) -> Result<Done, Refusal> {
+fn close(draft: &mut Draft<'_>, actor: Actor, command: SessionClose) -> Result<Done, Refusal> {
     let session = draft.get::<Session>(command.id).filter(|session| session.user == command.user);
     if let Actor::User { id, .. } = actor
         && (session.is_none() || (id != command.user && !may(actor, Permission::UsersManage)))
@@ -228,7 +223,7 @@ fn close<V: View>(
 /// Opens a non-renewable session for an access token that the seller's own server requests for a
 /// customer. Closes the customer's oldest such sessions if there are too many. Refuses for staff
 /// and blocked users.
-fn issue<V: View>(draft: &mut Draft<'_, V>, command: &SessionIssue) -> Result<Done, Refusal> {
+fn issue(draft: &mut Draft<'_>, command: &SessionIssue) -> Result<Done, Refusal> {
     let lifecycle = 1..=ISSUED_LIFE_MAX_MS;
     field::require(lifecycle.contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;
     let user = draft.get::<User>(command.user);
@@ -260,6 +255,6 @@ fn issue<V: View>(draft: &mut Draft<'_, V>, command: &SessionIssue) -> Result<Do
     Ok(Done::Session(session))
 }
 
-fn require_fresh<V: View>(draft: &mut Draft<'_, V>, id: SessionId) -> Result<(), Refusal> {
+fn require_fresh(draft: &mut Draft<'_>, id: SessionId) -> Result<(), Refusal> {
     if draft.get::<Session>(id).is_some() { Err(Refusal::IdInUse) } else { Ok(()) }
 }

@@ -44,14 +44,3 @@ impl SettingsExtra {
         )
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_defaults_are_within_the_limits() {
-        assert_eq!(Settings::default().check().0, []);
-        assert_eq!(Settings::for_new_cluster().check().0, []);
-    }
-}

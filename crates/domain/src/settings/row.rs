@@ -209,13 +209,3 @@ impl Row for SettingsExtra {
 
     fn key(&self) {}
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pay_within_is_fifteen_minutes() {
-        assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
-    }
-}

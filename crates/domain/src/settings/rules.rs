@@ -14,7 +14,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 impl Rule for SettingsUpdate {
     fn since(&self) -> Level {
@@ -32,7 +31,7 @@ impl Rule for SettingsUpdate {
         Needs::Staff(Permission::SettingsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         update(draft, self, None, actor)
     }
 }
@@ -46,7 +45,7 @@ impl Rule for SettingsExtraUpdate {
         self.update.needs()
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         self.extra.check().refuse()?;
         update(draft, &self.update, Some(self.extra.clone()), actor)
     }
@@ -54,8 +53,8 @@ impl Rule for SettingsExtraUpdate {
 
 /// Validates and replaces all settings. An order follows the new ones from its next change of
 /// status. If `extra` is `None`, the additional settings stay as they are.
-fn update<V: View>(
-    draft: &mut Draft<'_, V>,
+fn update(
+    draft: &mut Draft<'_>,
     command: &SettingsUpdate,
     extra: Option<SettingsExtra>,
     actor: Actor,
@@ -75,8 +74,8 @@ fn update<V: View>(
 
 /// Returns the revision at which `require_second_factor` was last switched, which is the current
 /// one if `next` switches it. Refuses a switch by an API key, because keys never manage access.
-fn second_factor_since<V: View>(
-    draft: &mut Draft<'_, V>,
+fn second_factor_since(
+    draft: &mut Draft<'_>,
     next: &Settings,
     actor: Actor,
 ) -> Result<Revision, Refusal> {

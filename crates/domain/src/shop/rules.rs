@@ -24,7 +24,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
 use crate::product::row::Product;
 use crate::rule::Rule;
-use crate::view::View;
 use crate::waitlist::queue;
 
 impl Rule for ShopUpdate {
@@ -36,7 +35,7 @@ impl Rule for ShopUpdate {
         Needs::Staff(Permission::SettingsWrite)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let before = draft.get::<Shop>(()).unwrap_or_default();
         let Shop { ref profile, mut last_terms, row } = *before;
         // Password reset links use this URL, so an API key that could change it could take over accounts.

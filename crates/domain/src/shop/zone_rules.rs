@@ -11,7 +11,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 const DAY_SECONDS: u32 = 86_400;
 
@@ -23,7 +22,7 @@ impl Rule for ZoneOffsetsSet {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self(row) = self;
         field::check().range("/offsets", row.offsets.len(), 1..=OFFSETS_MAX).refuse()?;
         let is_valid = row.offsets.is_sorted()

@@ -17,7 +17,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::shop::row::{Shop, URL_CHARS_MAX};
-use crate::view::View;
 
 /// The longest name in DNS.
 const NAME_CHARS_MAX: usize = 253;
@@ -35,7 +34,7 @@ impl Rule for NameChange {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let Self { kind, name, default_url } = self;
         require_name(name)?;
         field::text_if_any("/default_url", default_url.as_ref(), URL_CHARS_MAX)?;
@@ -120,7 +119,7 @@ impl Rule for NameReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let row = match self {
             Self::Created { name, has_www } => return create(draft, name, *has_www),
             Self::Order { name, step } => {
@@ -155,7 +154,7 @@ impl Rule for NameReport {
 /// Creates the list of domain names from `name`, plus `www.` if `has_www`, and moves the existing
 /// certificate into it. Leaves the `www.` name out if it would be too long. Does nothing if the
 /// list exists. Refuses an invalid `name` even then.
-fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Result<Done, Refusal> {
+fn create(draft: &mut Draft<'_>, name: &str, has_www: bool) -> Result<Done, Refusal> {
     require_name(name)?;
     if draft.get::<ShopNames>(()).is_some() {
         return Ok(Done::Accepted);
@@ -171,7 +170,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, name: &str, has_www: bool) -> Resul
 }
 
 /// Returns a copy of the shop's list of domain names, or refuses if there is none.
-fn stored<V: View>(draft: &mut Draft<'_, V>) -> Result<ShopNames, Refusal> {
+fn stored(draft: &mut Draft<'_>) -> Result<ShopNames, Refusal> {
     draft.get::<ShopNames>(()).as_deref().cloned().ok_or_else(no_such_name)
 }
 

@@ -23,7 +23,7 @@ use crate::settings::row::SettingsExtra;
 use crate::user::find::by_email;
 use crate::user::row::{Account, User, UserExtra};
 use crate::user::rules as users;
-use crate::view::View;
+use crate::view::RowSource;
 
 impl Rule for SignInRequest {
     const SINCE: Level = Feature::CodeLogin.level();
@@ -36,7 +36,7 @@ impl Rule for SignInRequest {
         Some(&self.letter)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         if !is_on(draft) {
             return Err(Refusal::CodeLoginOff);
         }
@@ -62,7 +62,7 @@ impl Rule for SignIn {
         Some(&self.data_key)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         users::require_fits(&self.data_key, &self.account)?;
         let owner = by_email(draft.base(), self.account.email_index);
         let owner = owner.and_then(|id| draft.get::<User>(id));
@@ -89,12 +89,12 @@ impl Rule for SignIn {
 impl SignIn {
     /// Returns whether the code is correct and the address has no account. All wrong codes get the
     /// same answer, so they do not reveal which addresses have an account.
-    pub(crate) fn creates_account(&self, view: &impl View, now: Millis) -> bool {
+    pub(crate) fn creates_account(&self, view: &dyn RowSource, now: Millis) -> bool {
         let address = self.account.email_index;
         self.code.typed_for(address).is_right(view, now) && by_email(view, address).is_none()
     }
 
-    fn sign_up<V: View>(&self, draft: &mut Draft<'_, V>) -> Arc<User> {
+    fn sign_up(&self, draft: &mut Draft<'_>) -> Arc<User> {
         let (terms_version, mailbox) = (self.terms_version, Some(self.code.mailbox));
         let extra = UserExtra { terms_version, mailbox, ..UserExtra::default() };
         let account = Account { password_version: 0, ..self.account.clone() };
@@ -109,7 +109,7 @@ impl Rule for SignInConfirm {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (owner, account) = users::with_account(draft, user(actor)?)?;
         let code = self.code.typed_for(account.email_index);
         require_code(draft, code, Some(&owner))?;
@@ -118,7 +118,7 @@ impl Rule for SignInConfirm {
     }
 }
 
-fn is_on<V: View>(draft: &mut Draft<'_, V>) -> bool {
+fn is_on(draft: &mut Draft<'_>) -> bool {
     draft.get::<SettingsExtra>(()).is_some_and(|it| it.code_login)
 }
 
@@ -134,8 +134,8 @@ impl SignInCode {
 /// Refuses a sign-in code if it is wrong, if signing in by code is off, or if `owner` may not sign
 /// in that way. A wrong code counts as a failed attempt. `owner` is `None` if the address has no
 /// account.
-fn require_code<V: View>(
-    draft: &mut Draft<'_, V>,
+fn require_code(
+    draft: &mut Draft<'_>,
     code: TypedCode,
     owner: Option<&User>,
 ) -> Result<(), Refusal> {
@@ -145,7 +145,7 @@ fn require_code<V: View>(
 }
 
 /// Invalidates a sign-in code after it was used.
-fn use_up<V: View>(draft: &mut Draft<'_, V>, code: TypedCode) {
+fn use_up(draft: &mut Draft<'_>, code: TypedCode) {
     if !seeded::keeps_code() {
         code.use_up(draft);
     }

@@ -13,7 +13,6 @@ use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::sale::rules::require_not_over;
-use crate::view::View;
 
 impl StockAdjust {
     /// Validates the command's fields, and returns an error for each invalid one.
@@ -42,13 +41,13 @@ impl Rule for StockAdjust {
         touches
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         adjust(draft, self)
     }
 }
 
 /// Adds, takes, scraps or unscraps units of a pool.
-fn adjust<V: View>(draft: &mut Draft<'_, V>, command: &StockAdjust) -> Result<Done, Refusal> {
+fn adjust(draft: &mut Draft<'_>, command: &StockAdjust) -> Result<Done, Refusal> {
     command.check().refuse()?;
     let sale = match command.pool {
         PoolId::Product(id) => {

@@ -11,7 +11,6 @@ use crate::kernel::value::RowStamp;
 use crate::order::row::Line;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
-use crate::view::View;
 
 /// What a movement is about, besides its reason.
 #[derive(Clone, Default)]
@@ -43,8 +42,8 @@ impl Cause {
 /// from available to held, and records that in the ledger. Units that become available in a closed
 /// sale go on to its product at once (invariant S12). The caller has checked that the source has
 /// enough units.
-pub(crate) fn shift<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn shift(
+    draft: &mut Draft<'_>,
     pool: PoolId,
     reason: Reason,
     quantity: u64,
@@ -63,8 +62,8 @@ pub(crate) fn shift<V: View>(
 }
 
 /// Moves available units from one pool to another, as two ledger rows that refer to each other.
-pub(crate) fn transfer<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn transfer(
+    draft: &mut Draft<'_>,
     (from, to): (PoolId, PoolId),
     reason: Reason,
     quantity: u64,
@@ -77,8 +76,8 @@ pub(crate) fn transfer<V: View>(
     write(draft, to, arrives, cause, Some(from));
 }
 
-fn write<V: View>(
-    draft: &mut Draft<'_, V>,
+fn write(
+    draft: &mut Draft<'_>,
     id: PoolId,
     movement: Movement,
     cause: Cause,
@@ -96,19 +95,19 @@ fn write<V: View>(
 }
 
 /// Returns the stock pool of a product or sale. Panics if it does not exist.
-pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool> {
+pub(crate) fn pool_of(draft: &mut Draft<'_>, id: PoolId) -> Arc<Pool> {
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
 /// Returns the pool that holds a pool's free units: itself, or the product's pool if it belongs to
 /// a closed sale.
-pub(crate) fn free_units_of<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> PoolId {
+pub(crate) fn free_units_of(draft: &mut Draft<'_>, pool: PoolId) -> PoolId {
     let PoolId::Sale(id) = pool else { return pool };
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))
 }
 
 /// Creates the empty pool of a new product or sale.
-pub(crate) fn open_pool<V: View>(draft: &mut Draft<'_, V>, id: PoolId) {
+pub(crate) fn open_pool(draft: &mut Draft<'_>, id: PoolId) {
     let row = RowStamp::default(); // The draft sets it.
     draft.put(Pool { id, balances: Balances::default(), waiting: 0, row });
 }
@@ -121,11 +120,7 @@ pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Resul
 
 /// Moves all available units of a closed sale back to its product's general stock (invariant S12).
 /// `order` is the order that freed them, if any, for the ledger.
-pub(crate) fn return_leftover<V: View>(
-    draft: &mut Draft<'_, V>,
-    sale: &Sale,
-    order: Option<OrderId>,
-) {
+pub(crate) fn return_leftover(draft: &mut Draft<'_>, sale: &Sale, order: Option<OrderId>) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     let available = pool_of(draft, allotted).balances.available;
     if available > 0 {

@@ -5,10 +5,10 @@ use crate::kernel::id::{OrderId, ProductId, SaleId};
 use crate::kernel::value::Revision;
 use crate::order::row::UnshippedByPool;
 use crate::sale::row::SalesByProduct;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns the sold units of a pool that were neither shipped nor handed over.
-pub fn unshipped(view: &impl View, pool: PoolId) -> u64 {
+pub fn unshipped(view: &dyn RowSource, pool: PoolId) -> u64 {
     let (first, last) = ((pool, OrderId::new(0), 0), (pool, OrderId::new(u128::MAX), u32::MAX));
     view.scan::<UnshippedByPool>(first, last, usize::MAX)
         .into_iter()
@@ -18,7 +18,7 @@ pub fn unshipped(view: &impl View, pool: PoolId) -> u64 {
 
 /// Returns the sum of the available, held and unshipped units of a product, in its general stock
 /// and in all of its sales.
-pub fn on_hand(view: &impl View, product: ProductId) -> u64 {
+pub fn on_hand(view: &dyn RowSource, product: ProductId) -> u64 {
     let first = (product, false, Revision::new(0), SaleId::new(0));
     let last = (product, true, Revision::new(u64::MAX), SaleId::new(u128::MAX));
     let sales = view.scan::<SalesByProduct>(first, last, usize::MAX);

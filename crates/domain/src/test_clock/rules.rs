@@ -10,7 +10,6 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 /// Ten years: more than any deadline of a shop.
 pub const AHEAD_MAX_MS: i64 = 3_650 * 24 * 60 * 60 * 1_000;
@@ -20,7 +19,7 @@ impl Rule for ClockAdvance {
         Needs::Staff(Permission::ClusterAdmin)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let ahead_ms = draft.get::<TestClock>(()).map_or(0, |row| row.ahead_ms);
         if *self == Self::RESET && draft.level() >= Level::SECOND {
             if ahead_ms > 0 {

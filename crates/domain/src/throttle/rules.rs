@@ -8,7 +8,6 @@ use crate::kernel::value::EmailIndex;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
 
 /// How many wrong passwords are allowed before throttling starts.
 const FREE_FAILURES: u32 = 5;
@@ -25,7 +24,7 @@ impl Rule for LoginFail {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         fail(draft, *self)
     }
 }
@@ -33,7 +32,7 @@ impl Rule for LoginFail {
 /// Counts a failed login for an e-mail address and kind of device, and starts a growing lockout
 /// once there are too many. During a lockout, it refuses without counting, even for attempts that
 /// raced with the one that started it.
-fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, Refusal> {
+fn fail(draft: &mut Draft<'_>, command: LoginFail) -> Result<Done, Refusal> {
     let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;
     let (now, slot) = (draft.now(), LoginFailures::slot_of(email, device));
@@ -50,8 +49,8 @@ fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, R
 }
 
 /// Refuses a password, right or wrong, while the address is throttled for this kind of device.
-pub(crate) fn require_no_wait<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn require_no_wait(
+    draft: &mut Draft<'_>,
     email: EmailIndex,
     device: Device,
 ) -> Result<(), Refusal> {
@@ -62,7 +61,7 @@ pub(crate) fn require_no_wait<V: View>(
 
 /// Deletes the count of failed logins for an e-mail address and kind of device, after its owner has
 /// authenticated. Keeps a counter that is shared with failures of other addresses.
-pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, email: EmailIndex, device: Device) {
+pub(crate) fn clear(draft: &mut Draft<'_>, email: EmailIndex, device: Device) {
     let slot = LoginFailures::slot_of(email, device);
     if draft.get::<LoginFailures>(slot).is_some_and(|row| row.email == Some(email)) {
         draft.delete::<LoginFailures>(slot);

@@ -24,7 +24,6 @@ use crate::permission::{Needs, user};
 use crate::rule::Rule;
 use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
-use crate::view::View;
 
 /// How long the notice to the old address is retried: a day, like other notices.
 const NOTICE_LIFE_MS: i64 = 24 * 60 * 60 * 1000;
@@ -40,7 +39,7 @@ impl Rule for EmailChangeRequest {
         Some(&self.letter)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (_, account) = with_account(draft, user(actor)?)?;
         if account.password_version != self.password_version {
             return Err(Refusal::LoginRefused);
@@ -69,7 +68,7 @@ impl Rule for EmailChangeConfirm {
         Some(&self.letter)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_sealed(&self.email)?;
         require_sealed(&self.letter)?;
         let (user, old) = with_account(draft, user(actor)?)?;

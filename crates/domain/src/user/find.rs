@@ -3,10 +3,10 @@
 use super::row::{ActiveAdmins, User, UsersByEmail};
 use crate::kernel::id::UserId;
 use crate::kernel::value::EmailIndex;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns the user with this e-mail address.
-pub fn by_email(view: &impl View, email: EmailIndex) -> Option<UserId> {
+pub fn by_email(view: &dyn RowSource, email: EmailIndex) -> Option<UserId> {
     let head = email.head();
     let (first, last) = ((head, UserId::new(0)), (head, UserId::new(u128::MAX)));
     let found = view.scan::<UsersByEmail>(first, last, SAME_HEAD_MAX);
@@ -21,6 +21,6 @@ pub fn by_email(view: &impl View, email: EmailIndex) -> Option<UserId> {
 const SAME_HEAD_MAX: usize = 8;
 
 /// Returns the ids of up to 100 admins who have an account, and are neither blocked nor erased.
-pub fn active_admins(rows: &impl View) -> Vec<UserId> {
+pub fn active_admins(rows: &dyn RowSource) -> Vec<UserId> {
     rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 100)
 }

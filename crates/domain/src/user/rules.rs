@@ -34,7 +34,7 @@ use crate::session::closing as session;
 use crate::shop::terms::Terms;
 use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::queue as waitlist;
 use crate::wishlist::rules as wishlist;
 
@@ -53,7 +53,7 @@ impl Rule for UserSignUp {
         Some(&self.data_key)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         sign_up(draft, self)
     }
 }
@@ -71,7 +71,7 @@ impl Rule for AdminBootstrap {
         Some(&self.data_key)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         bootstrap(draft, self)
     }
 }
@@ -81,7 +81,7 @@ impl Rule for UserUpdate {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         update(draft, user(actor)?, self)
     }
 }
@@ -91,7 +91,7 @@ impl Rule for PasswordChange {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         change_password(draft, user(actor)?, self)
     }
 }
@@ -101,7 +101,7 @@ impl Rule for PasswordReset {
         Needs::Anyone
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         reset_password(draft, self)
     }
 }
@@ -111,7 +111,7 @@ impl Rule for UserManage {
         Needs::Staff(Permission::UsersManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         manage(draft, self, actor)
     }
 }
@@ -121,7 +121,7 @@ impl Rule for UserErase {
         Needs::OwnerOr(Permission::UsersManage)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let is_own = user(actor)? == self.id;
         if !is_own && !may(actor, Permission::UsersManage) {
             return Err(Refusal::NotFound(Kind::User));
@@ -132,7 +132,7 @@ impl Rule for UserErase {
 
 /// Creates a customer, if their proof of the e-mail address is still valid and no account has that
 /// address.
-fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Done, Refusal> {
+fn sign_up(draft: &mut Draft<'_>, command: &UserSignUp) -> Result<Done, Refusal> {
     require_fits(&command.data_key, &command.account)?;
     require_email_key(draft, &command.account)?;
     let now = draft.now();
@@ -155,7 +155,7 @@ fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Do
 }
 
 /// Creates the first admin. The caller has an admin token made with the master key.
-fn bootstrap<V: View>(draft: &mut Draft<'_, V>, command: &AdminBootstrap) -> Result<Done, Refusal> {
+fn bootstrap(draft: &mut Draft<'_>, command: &AdminBootstrap) -> Result<Done, Refusal> {
     require_fits(&command.data_key, &command.account)?;
     require_email_key(draft, &command.account)?;
     if !active_admins(draft).is_empty() {
@@ -167,19 +167,12 @@ fn bootstrap<V: View>(draft: &mut Draft<'_, V>, command: &AdminBootstrap) -> Res
     Ok(create(draft, user, &command.data_key, &command.account))
 }
 
-pub(crate) fn require_terms<V: View>(
-    draft: &mut Draft<'_, V>,
-    version: Option<u64>,
-) -> Result<(), Refusal> {
+pub(crate) fn require_terms(draft: &mut Draft<'_>, version: Option<u64>) -> Result<(), Refusal> {
     let are_known = version.is_none_or(|version| draft.get::<Terms>(version).is_some());
     field::require(are_known, "/terms_version", "unknown_terms")
 }
 
-fn require_new<V: View>(
-    draft: &mut Draft<'_, V>,
-    id: UserId,
-    account: &Account,
-) -> Result<(), Refusal> {
+fn require_new(draft: &mut Draft<'_>, id: UserId, account: &Account) -> Result<(), Refusal> {
     if by_email(draft.base(), account.email_index).is_some() && !seeded::trusts_the_node() {
         return Err(Refusal::EmailTaken);
     }
@@ -189,17 +182,12 @@ fn require_new<V: View>(
     Ok(())
 }
 
-fn create<V: View>(
-    draft: &mut Draft<'_, V>,
-    user: User,
-    data_key: &Sealed,
-    account: &Account,
-) -> Done {
+fn create(draft: &mut Draft<'_>, user: User, data_key: &Sealed, account: &Account) -> Done {
     Done::User(insert(draft, user, data_key, Account { password_version: 1, ..account.clone() }).id)
 }
 
-pub(crate) fn insert<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn insert(
+    draft: &mut Draft<'_>,
     user: User,
     data_key: &Sealed,
     account: Account,
@@ -212,11 +200,7 @@ pub(crate) fn insert<V: View>(
     user
 }
 
-fn update<V: View>(
-    draft: &mut Draft<'_, V>,
-    id: UserId,
-    command: &UserUpdate,
-) -> Result<Done, Refusal> {
+fn update(draft: &mut Draft<'_>, id: UserId, command: &UserUpdate) -> Result<Done, Refusal> {
     require_sealed(&command.profile)?;
     let (user, account) = with_account(draft, id)?;
     field::version(user.row, Some(command.if_version))?;
@@ -229,8 +213,8 @@ fn update<V: View>(
 
 /// Sets a new password. Every other session ends, because it may have been opened by someone
 /// who knows the old password.
-fn change_password<V: View>(
-    draft: &mut Draft<'_, V>,
+fn change_password(
+    draft: &mut Draft<'_>,
     id: UserId,
     command: &PasswordChange,
 ) -> Result<Done, Refusal> {
@@ -248,10 +232,7 @@ fn change_password<V: View>(
 }
 
 /// Sets a new password with the token from the mail. Every session ends.
-fn reset_password<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &PasswordReset,
-) -> Result<Done, Refusal> {
+fn reset_password(draft: &mut Draft<'_>, command: &PasswordReset) -> Result<Done, Refusal> {
     require_sealed(&command.password)?;
     let (user, account) = with_account(draft, command.user).map_err(|_| Refusal::CodeInvalid)?;
     let link = TypedCode::of(CodePurpose::PasswordReset, account.email_index, command.secret);
@@ -267,11 +248,7 @@ fn reset_password<V: View>(
 }
 
 /// Returns the account with a new password. Also clears its failed logins.
-fn with_password<V: View>(
-    draft: &mut Draft<'_, V>,
-    account: &Account,
-    password: &Sealed,
-) -> Account {
+fn with_password(draft: &mut Draft<'_>, account: &Account, password: &Sealed) -> Account {
     for device in [Device::Unknown, Device::Known] {
         throttle::clear(draft, account.email_index, device);
     }
@@ -279,7 +256,7 @@ fn with_password<V: View>(
     Account { password: password.clone(), password_version, ..account.clone() }
 }
 
-fn password_changed<V: View>(draft: &mut Draft<'_, V>, user: UserId) {
+fn password_changed(draft: &mut Draft<'_>, user: UserId) {
     draft.publish(Event::User { user, what: UserEvent::PasswordChanged });
     effect::notify(draft, user, Notice::PasswordChanged);
 }
@@ -287,11 +264,7 @@ fn password_changed<V: View>(draft: &mut Draft<'_, V>, user: UserId) {
 /// Changes a user's role, or blocks or unblocks them. At least one admin who can log in must
 /// remain. Blocking closes all the user's sessions, and a promotion closes those that were not
 /// authenticated strongly enough for the new role.
-fn manage<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: &UserManage,
-    actor: Actor,
-) -> Result<Done, Refusal> {
+fn manage(draft: &mut Draft<'_>, command: &UserManage, actor: Actor) -> Result<Done, Refusal> {
     let changes = command.role.is_some() || command.blocked.is_some();
     field::require(changes, "", "required")?;
     let user = draft.get::<User>(command.id).unwrap_or_else(|| Arc::new(User::unknown(command.id)));
@@ -343,13 +316,13 @@ fn manage<V: View>(
 
 /// Returns whether the command's data key is the one that the new customer will keep. Another of
 /// their commands may have stored a different key first.
-pub(crate) fn has_their_key<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) -> bool {
+pub(crate) fn has_their_key(draft: &mut Draft<'_>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
 }
 
 /// Stores a new customer's data key and external identity, after their command has succeeded.
-pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) {
+pub(crate) fn keep(draft: &mut Draft<'_>, new: &NewCustomer) {
     let user = draft.get::<User>(new.id);
     let user = user.map_or_else(|| User::unknown(new.id), |user| (*user).clone());
     let external = user.external.clone().or_else(|| new.external.clone());
@@ -359,11 +332,7 @@ pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) {
 /// Erases a user: deletes their account, data key, sessions, addresses, wishlist, waitlist entries
 /// and reminders, but keeps their orders. Without the key, any copy of their encrypted data is
 /// unreadable. Refuses for the last admin, and for a user who has open orders or is owed money.
-fn erase<V: View>(
-    draft: &mut Draft<'_, V>,
-    command: UserErase,
-    actor: Actor,
-) -> Result<Done, Refusal> {
+fn erase(draft: &mut Draft<'_>, command: UserErase, actor: Actor) -> Result<Done, Refusal> {
     let user = draft.get::<User>(command.id).filter(|user| user.status != UserStatus::Erased);
     let user = user.ok_or(Refusal::NotFound(Kind::User))?;
     field::version(user.row, command.if_version)?;
@@ -390,13 +359,13 @@ fn erase<V: View>(
 
 /// Returns whether a user may be erased: they are not the last admin, have no open orders, and are
 /// owed no money. Also `true` for an unknown user.
-pub fn may_be_erased(rows: &impl View, id: UserId) -> bool {
+pub fn may_be_erased(rows: &dyn RowSource, id: UserId) -> bool {
     let mut draft = Draft::new(rows, Stamp::default());
     draft.get::<User>(id).is_none_or(|user| require_erasable(&mut draft, &user).is_ok())
 }
 
 /// Refuses to erase the last admin, or a user who has open orders or is owed money.
-fn require_erasable<V: View>(draft: &mut Draft<'_, V>, user: &User) -> Result<(), Refusal> {
+fn require_erasable(draft: &mut Draft<'_>, user: &User) -> Result<(), Refusal> {
     if is_last_admin(draft, user) {
         return Err(Refusal::LastAdmin);
     }
@@ -407,24 +376,24 @@ fn require_erasable<V: View>(draft: &mut Draft<'_, V>, user: &User) -> Result<()
     if has_open_orders { Err(Refusal::OrdersOpen) } else { Ok(()) }
 }
 
-fn is_last_admin<V: View>(draft: &Draft<'_, V>, user: &User) -> bool {
+fn is_last_admin(draft: &Draft<'_>, user: &User) -> bool {
     user.is_active_admin() && active_admins(draft).len() < 2
 }
 
 /// Returns the user with the epoch incremented, which invalidates all earlier sessions and tokens.
-fn next_epoch<V: View>(user: &User, draft: &Draft<'_, V>) -> User {
+fn next_epoch(user: &User, draft: &Draft<'_>) -> User {
     let token_epoch = user.token_epoch.saturating_add(1);
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }
 }
 
 /// Returns up to two admins who can sign in. Reads the state from before this decision, which is
 /// current because timers never change users.
-fn active_admins<V: View>(draft: &Draft<'_, V>) -> Vec<UserId> {
+fn active_admins(draft: &Draft<'_>) -> Vec<UserId> {
     draft.base().scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 2)
 }
 
-pub(crate) fn with_account<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn with_account(
+    draft: &mut Draft<'_>,
     id: UserId,
 ) -> Result<(Arc<User>, Account), Refusal> {
     let user = draft.get::<User>(id).ok_or(Refusal::NotFound(Kind::User))?;

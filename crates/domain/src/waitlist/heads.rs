@@ -12,7 +12,7 @@ use crate::kernel::value::Revision;
 use crate::sale::row::Sale;
 use crate::stock::row::Pool;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::View as _;
 
 /// The first entry of its quantity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,12 +24,7 @@ pub(crate) struct Head {
 
 /// Returns the entry on the pool's waitlist that wants the fewest units within `small..=large`,
 /// taking the earliest among equals. Returns `None` if nobody waits for such a quantity.
-pub(crate) fn head<V: View>(
-    draft: &Draft<'_, V>,
-    pool: PoolId,
-    small: u8,
-    large: u8,
-) -> Option<Head> {
+pub(crate) fn head(draft: &Draft<'_>, pool: PoolId, small: u8, large: u8) -> Option<Head> {
     if large < small {
         return None;
     }
@@ -51,18 +46,14 @@ pub(crate) fn head<V: View>(
 
 /// Returns the earliest entry on the pool's waitlist for each requested quantity up to `large`,
 /// smallest quantity first.
-pub(crate) fn each<V: View>(
-    draft: &Draft<'_, V>,
-    pool: PoolId,
-    large: u8,
-) -> impl Iterator<Item = Head> {
+pub(crate) fn each(draft: &Draft<'_>, pool: PoolId, large: u8) -> impl Iterator<Item = Head> {
     let from = move |size| head(draft, pool, size, large);
     successors(from(0), move |head| from(head.size.saturating_add(1)))
 }
 
 /// Returns the largest requested quantity that the available units can serve. Nobody gets more than
 /// the limit per customer, so that many units can serve any entry.
-pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
+pub(crate) fn size_max(draft: &Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> u8 {
     let available = pool.balances.available;
     let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())
         && draft.has(Feature::KeptPlaces);

@@ -8,11 +8,11 @@ use crate::kernel::id::WaitlistEntryId;
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Revision;
 use crate::stock::row::Pool;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 
 /// Returns the number of entries ahead of `entry` on its waitlist, counted up to `most`; `None` if
 /// the entry has ended.
-pub fn position(view: &impl View, entry: &WaitlistEntry, most: usize) -> Option<u32> {
+pub fn position(view: &dyn RowSource, entry: &WaitlistEntry, most: usize) -> Option<u32> {
     entry.is_waiting().then(|| before(view, entry, entry.rank(), most))
 }
 
@@ -29,7 +29,7 @@ pub struct Ahead {
 /// is exact. Scans at most `most` entries. `place` is the entry's drawn position. Returns `None` if
 /// the entry has ended, or takes part in a draw that has not been held yet.
 pub fn ahead_in_draw(
-    view: &impl View,
+    view: &dyn RowSource,
     draw: &Draw,
     entry: &WaitlistEntry,
     place: Option<u32>,
@@ -55,7 +55,7 @@ pub fn ahead_in_draw(
 
 /// Returns the number of entries on the waitlist that are listed before this rank, counted up to
 /// `most`.
-fn before(view: &impl View, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
+fn before(view: &dyn RowSource, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
     let first = (entry.pool, REVISIONS.0, WaitlistEntryId::new(0));
     let own = (entry.pool, rank, entry.id);
     // Scan one more key for the entry itself, which comes last.

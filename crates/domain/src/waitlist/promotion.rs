@@ -37,7 +37,7 @@ use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::sweep;
 use crate::user::row::User;
-use crate::view::View;
+use crate::view::View as _;
 
 /// The most entries served in one log entry.
 const SERVED_MAX: usize = 64;
@@ -48,7 +48,7 @@ const SALES_MAX: usize = 1_000;
 
 /// Turns waitlist entries into orders, as far as stock allows, for all pools that this decision
 /// changed. Work that does not fit into one log entry is scheduled for the next.
-pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn run(draft: &mut Draft<'_>) {
     let mut pools = changed(draft);
     pools.sort_by_cached_key(|pool| had_its_turn(draft, *pool));
     for pool in pools {
@@ -61,7 +61,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
 /// Sets an immediate timer for every waitlist that can be served, because its pool may have got
 /// units while the shop was closed. The work is unbounded: it happens once, and a skipped waitlist
 /// would keep waiting although units are available.
-pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn wake_all(draft: &mut Draft<'_>) {
     let removed = draft.base().rows::<RemovedAhead>(SaleId::new(0), usize::MAX);
     for pool in
         queue::pools(draft).into_iter().chain(removed.iter().map(|it| PoolId::Sale(it.sale)))
@@ -72,7 +72,7 @@ pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-fn may_be_served<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
+fn may_be_served(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     let row = pool_of(draft, pool);
     let has_line = row.waiting > 0
         || matches!(pool, PoolId::Sale(id) if places::least_removed(draft, id).is_some());
@@ -80,7 +80,7 @@ fn may_be_served<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
 }
 
 /// Returns the pools whose waitlist may be servable, because they got units or take orders again.
-fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
+fn changed(draft: &mut Draft<'_>) -> Vec<PoolId> {
     let has_line = |pool: &Pool| pool.waiting > 0 && pool.balances.available > 0;
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
@@ -113,7 +113,7 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
 }
 
 /// Returns whether the pool takes orders now.
-fn is_orderable<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
+fn is_orderable(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     create::target(draft, pool).is_ok_and(|(product, sale)| {
         create::require_open(draft, &once((&*product, sale.as_deref()))).is_ok()
             && create::require_sale(&product, sale.as_deref()).is_ok()
@@ -131,7 +131,7 @@ enum Turn {
 /// Turns the entries of a pool's waitlist into orders, each time taking the first whose quantity is
 /// available. If the log entry is full or the sale's admission rate is reached, sets a timer to
 /// continue.
-fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
+fn serve(draft: &mut Draft<'_>, pool: PoolId) {
     let sale = if let PoolId::Sale(id) = pool { draft.get::<Sale>(id) } else { None };
     let mut shuffle = None;
     while let Some(turn) = next_turn(draft, pool, sale.as_deref()) {
@@ -167,7 +167,7 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
 /// that a draw skipped earlier come first, then the rest of the draw, then entries that joined
 /// later. If the free units are too few for any entry of the draw, this may start to hold them
 /// back, and set a timer.
-fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
+fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
         return None;
@@ -196,8 +196,8 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
 /// Moves a draw's cursor past the next drawn position, and returns the waitlist entry at that
 /// position if it can be served now. Otherwise returns `None`; a waiting entry, such as one that
 /// wants more than is available, keeps its position for later.
-fn advance<V: View>(
-    draft: &mut Draft<'_, V>,
+fn advance(
+    draft: &mut Draft<'_>,
     sale: Option<&Sale>,
     draw: &Draw,
     shuffle: &Shuffle,
@@ -222,14 +222,14 @@ fn advance<V: View>(
 
 /// Returns whether the entry's customer has an unpaid order on its sale. That is temporary, so the
 /// entry keeps its place.
-fn must_wait<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
+fn must_wait(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
 }
 
 /// Returns the quantity to order for an entry: what it wants, capped by the customer's remaining
 /// allowance.
-fn quantity<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> u32 {
+fn quantity(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> u32 {
     let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
     let buyer = Buyer { id: entry.customer, claim: None };
     // With no allowance left, order one unit, so that the order is refused for the limit.
@@ -238,7 +238,7 @@ fn quantity<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> u32 {
     })
 }
 
-fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
+fn has_walked_enough(draft: &Draft<'_>) -> bool {
     let walked = |(before, now): (Option<&Draw>, &Draw)| {
         now.cursor.saturating_sub(before.map_or(0, |draw| draw.cursor))
     };
@@ -247,7 +247,7 @@ fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
 
 /// Returns whether this variant's waitlist was already served in the current round-robin pass of a
 /// rate-limited sale, so that the other variants go first. Always `false` without a rate limit.
-fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
+fn had_its_turn(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
     pace.is_some_and(|(pace, _)| id <= pace.line)
@@ -255,7 +255,7 @@ fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
 
 /// Returns a sale's rate limiter for promotions, and the promotions it allows per second. `None` if
 /// the sale has no such limit.
-fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)> {
+fn pace_of(draft: &mut Draft<'_>, sale: &Sale) -> Option<(Pace, u32)> {
     let (per_second, sale) = (sale.extra.admission.per_second?, sale.whole());
     Some((
         draft.get::<Pace>(sale).map_or(Pace { sale, next_us: 0, line: sale }, |row| *row),
@@ -266,7 +266,7 @@ fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)
 /// Places an order for a waitlist entry, with the checks of any order, and notifies the buyer.
 /// Returns whether it was placed. If not, the entry ends, unless its customer only has an unpaid
 /// order on the sale: then it is skipped and keeps its place.
-fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
+fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
         queue::end(draft, entry, EntryEnd::UserBlocked);
@@ -286,7 +286,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     };
     let place = places::of_entry(draft, entry).map(|it| it.place);
     let is_reservation = queue::is_reserving(draft, entry.id);
-    let create_order = |draft: &mut Draft<'_, V>, command: &OrderCreate| {
+    let create_order = |draft: &mut Draft<'_>, command: &OrderCreate| {
         create::create_at(draft, entry.customer, command, Source::Waitlist, place, is_reservation)
     };
     let mut created = create_order(draft, &command);
@@ -320,13 +320,13 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
 
 /// Returns the address for an entry's order: the current saved address, or else the entry's own
 /// copy, or else one to be provided later.
-fn ship_to<V: View>(draft: &Draft<'_, V>, entry: &WaitlistEntry) -> Option<ShipTo> {
+fn ship_to(draft: &Draft<'_>, entry: &WaitlistEntry) -> Option<ShipTo> {
     let copy = || entry.address.clone().map(|sealed| ShipTo::sent(sealed, entry.country));
     let known = entry.saved_address.map(ShipTo::Saved).or_else(copy);
     known.or_else(|| (draft.level() >= Level::SECOND).then_some(ShipTo::Later))
 }
 
-fn notify<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+fn notify(draft: &mut Draft<'_>, order: &Order) {
     effect::notify(draft, order.customer, Notice::Promoted { order: order.id });
 }
 
@@ -344,7 +344,7 @@ fn reason(refusal: &Refusal) -> EntryEnd {
 
 /// Sets the timer of the pool's product or sale, so that its waitlist is served again at `at`
 /// (invariant S8). A sale's earlier opening or closing time takes precedence.
-fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, at: Millis) {
+fn keep_due(draft: &mut Draft<'_>, pool: PoolId, at: Millis) {
     match pool {
         PoolId::Product(id) => {
             if let Some(product) = draft.get::<Product>(id) {

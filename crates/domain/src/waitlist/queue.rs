@@ -29,7 +29,7 @@ use crate::sale::row::Sale;
 use crate::shop::row::ShippingRule;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
-use crate::view::View;
+use crate::view::View as _;
 
 /// The most entries of a closed sale that are ended in one log entry.
 pub(crate) const CLOSED_MAX: usize = 256;
@@ -39,11 +39,7 @@ const FORGOTTEN_MAX: usize = 1_000;
 
 /// Returns whether the available units are reserved for a draw, or could serve an entry on the
 /// waitlist.
-pub(crate) fn is_spoken_for<V: View>(
-    draft: &mut Draft<'_, V>,
-    pool: &Pool,
-    sale: Option<&Sale>,
-) -> bool {
+pub(crate) fn is_spoken_for(draft: &mut Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> bool {
     let (draw, fits) = (sale.and_then(|sale| draw::of(draft, sale)), size_max(draft, pool, sale));
     let is_for_the_draw = |draw: Arc<Draw>| {
         draw.randomness.is_none()
@@ -55,7 +51,7 @@ pub(crate) fn is_spoken_for<V: View>(
 }
 
 /// Returns the pools whose waitlist has entries.
-pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
+pub(crate) fn pools(draft: &Draft<'_>) -> Vec<PoolId> {
     let end_of = |pool| (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
     let next = |from| draft.base().scan::<WaitingByTicket>(from, last, 1).pop().map(|key| key.0);
@@ -66,8 +62,8 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
 /// Checks whether any product that `is_concerned` selects has waitlist entries, and would get a
 /// shipping fee in another currency under `rules`. Its entries could then not become orders. Always
 /// returns `false` below the level of `Feature::Acts`.
-pub(crate) fn would_be_stranded<V: View>(
-    draft: &Draft<'_, V>,
+pub(crate) fn would_be_stranded(
+    draft: &Draft<'_>,
     rules: &[ShippingRule],
     is_concerned: impl Fn(&Product) -> bool,
 ) -> bool {
@@ -78,7 +74,7 @@ pub(crate) fn would_be_stranded<V: View>(
 }
 
 /// Returns a customer's waitlist entries that are still waiting, oldest first.
-pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Arc<WaitlistEntry>> {
+pub(crate) fn own(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<WaitlistEntry>> {
     let first = (customer, false, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (customer, false, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let keys = draft.base().scan::<WaitlistByCustomer>(first, last, WAITLIST_ENTRIES_MAX);
@@ -90,7 +86,7 @@ pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Ar
 ///
 /// Below feature level 3, [`head`] then skips these entries in this decision. Nobody is served out
 /// of turn: a removal frees no units, and promotion has already run.
-pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
+pub(crate) fn keep_copy(draft: &mut Draft<'_>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
             let (address, country) = (Some(saved.body.clone()), saved.country);
@@ -101,8 +97,8 @@ pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
 
 /// Takes an entry off its waitlist without an order, and returns the ended entry. Notifies the
 /// customer, unless they caused this themselves or the sale has closed.
-pub(crate) fn end<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn end(
+    draft: &mut Draft<'_>,
     entry: &WaitlistEntry,
     reason: EntryEnd,
 ) -> Arc<WaitlistEntry> {
@@ -130,18 +126,18 @@ pub(crate) fn end<V: View>(
 }
 
 /// Ends an entry that became an order.
-pub(crate) fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, order: &Order) {
+pub(crate) fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry, order: &Order) {
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
 /// Returns whether a waitlist entry becomes a reservation (an order that does not bind its buyer
 /// yet) when it is served.
-pub(super) fn is_reserving<V: View>(draft: &mut Draft<'_, V>, entry: WaitlistEntryId) -> bool {
+pub(super) fn is_reserving(draft: &mut Draft<'_>, entry: WaitlistEntryId) -> bool {
     draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
 }
 
-fn finish<V: View>(
-    draft: &mut Draft<'_, V>,
+fn finish(
+    draft: &mut Draft<'_>,
     entry: &WaitlistEntry,
     status: EntryStatus,
     end: Result<OrderId, EntryEnd>,
@@ -176,7 +172,7 @@ fn finish<V: View>(
     entry
 }
 
-pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
+pub(crate) fn publish(draft: &mut Draft<'_>, entry: &WaitlistEntry) {
     draft.publish(Event::Waitlist {
         entry: entry.id,
         pool: entry.pool,
@@ -187,19 +183,12 @@ pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) 
 }
 
 /// Returns the sale that an entry waits for; `None` if it waits for general stock.
-pub(super) fn sale_of<V: View>(
-    draft: &mut Draft<'_, V>,
-    entry: &WaitlistEntry,
-) -> Option<Arc<Sale>> {
+pub(super) fn sale_of(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Option<Arc<Sale>> {
     if let PoolId::Sale(id) = entry.pool { draft.get::<Sale>(id) } else { None }
 }
 
 /// Writes an entry that stays on the waitlist, and updates the counts of its draw.
-pub(super) fn rewrite<V: View>(
-    draft: &mut Draft<'_, V>,
-    before: &WaitlistEntry,
-    now: WaitlistEntry,
-) {
+pub(super) fn rewrite(draft: &mut Draft<'_>, before: &WaitlistEntry, now: WaitlistEntry) {
     for (entry, change) in [(before, -1), (&now, 1)] {
         if entry.is_unreached() && entry.is_ready() {
             draw::count(draft, entry.pool, entry.quantity, change);
@@ -216,12 +205,7 @@ pub(super) fn rewrite<V: View>(
 /// Marks a customer's waitlist entries for the other variants of a sale as skipped while they have
 /// an unpaid order for `line` (`is_holding`), and as waiting again when it ends. Only sales with a
 /// draw are marked in advance; others are checked when the entry is served.
-pub(crate) fn follow_hold<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    line: &Line,
-    is_holding: bool,
-) {
+pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, is_holding: bool) {
     let Some(whole) = line.extra.parent_sale.filter(|_| draft.has(Feature::KeptPlaces)) else {
         return;
     };
@@ -244,7 +228,7 @@ pub(crate) fn follow_hold<V: View>(
 
 /// Ends the customer's entry on a pool's waitlist, if they have one, because they have bought from
 /// that pool.
-pub(crate) fn leave_by_buying<V: View>(draft: &mut Draft<'_, V>, customer: UserId, pool: PoolId) {
+pub(crate) fn leave_by_buying(draft: &mut Draft<'_>, customer: UserId, pool: PoolId) {
     if pool_of(draft, pool).waiting == 0 {
         return;
     }
@@ -255,7 +239,7 @@ pub(crate) fn leave_by_buying<V: View>(draft: &mut Draft<'_, V>, customer: UserI
 
 /// Ends as many entries of a closed sale as fit into one log entry. Returns whether the waitlist is
 /// empty.
-pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
+pub(crate) fn close(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     if pool_of(draft, pool).waiting == 0 {
         return true;
     }
@@ -277,7 +261,7 @@ pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
 }
 
 /// Removes the entries of a user who is erased. Waiting entries leave their waitlist first.
-pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn forget(draft: &mut Draft<'_>, customer: UserId) {
     for entry in own(draft, customer) {
         end(draft, &entry, EntryEnd::ByCustomer);
         draft.delete::<WaitlistEntry>(entry.id);
@@ -290,7 +274,7 @@ pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
 }
 
 /// Deletes a waitlist entry that has ended, with any record of its removal by staff.
-pub(crate) fn delete<V: View>(draft: &mut Draft<'_, V>, id: WaitlistEntryId) {
+pub(crate) fn delete(draft: &mut Draft<'_>, id: WaitlistEntryId) {
     if draft.get::<WaitlistEntry>(id).is_some_and(|it| it.reason == Some(EntryEnd::RemovedByShop)) {
         draft.delete::<EntryRemoval>(id);
     }

@@ -36,7 +36,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::draws as seeded;
 use crate::stock::movements::pool_of;
-use crate::view::View;
 
 impl Rule for WaitlistJoin {
     fn since(&self) -> Level {
@@ -59,7 +58,7 @@ impl Rule for WaitlistJoin {
         self.address.as_ref().and_then(ShipTo::sealed)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         join(draft, user(actor)?, self)
     }
 }
@@ -69,7 +68,7 @@ impl Rule for WaitlistLeave {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         leave(draft, user(actor)?, *self)
     }
 }
@@ -81,7 +80,7 @@ impl Rule for WaitlistLower {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (Self { id, quantity }, customer) = (*self, user(actor)?);
         field::check().quantity("/quantity", quantity).refuse()?;
         let entry = draft.get::<WaitlistEntry>(id).filter(|entry| entry.customer == customer);
@@ -113,7 +112,7 @@ impl Rule for WaitlistRemove {
         Needs::Staff(Permission::OrdersAct)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         let entry = draft.get::<WaitlistEntry>(self.id);
         let entry = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
@@ -129,11 +128,7 @@ impl Rule for WaitlistRemove {
 /// Adds the customer to a waitlist: as an entrant of the sale's draw if that still takes entries,
 /// and otherwise at the end. Refuses if they could order right now, are already waiting, may not
 /// buy, or the waitlist is off or full.
-fn join<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    command: &WaitlistJoin,
-) -> Result<Done, Refusal> {
+fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Result<Done, Refusal> {
     let WaitlistJoin { id, target, quantity, address, pass, salt } = command;
     let buyer = Buyer { id: customer, claim: pass.claim };
     let (target, quantity) = (*target, *quantity);
@@ -245,8 +240,8 @@ fn join<V: View>(
 /// Refuses unless the waitlist can be joined now, which normally requires that the product or sale
 /// takes orders. If `is_collecting`, the sale's draw is taking entries, which is also allowed
 /// before the opening, from `entries_open_at` on.
-fn require_open<V: View>(
-    draft: &mut Draft<'_, V>,
+fn require_open(
+    draft: &mut Draft<'_>,
     product: &Product,
     sale: Option<&Sale>,
     is_collecting: bool,
@@ -263,14 +258,14 @@ fn require_open<V: View>(
 }
 
 /// Returns whether an entry waits for any variant of the same sale.
-fn is_part_of<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, sale: &Sale) -> bool {
+fn is_part_of(draft: &mut Draft<'_>, entry: &WaitlistEntry, sale: &Sale) -> bool {
     queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }
 
 /// Refuses with `limit_reached` if another account of the same person has entered the draw or,
 /// after the opening, is still on the waitlist.
-fn require_one_chance<V: View>(
-    draft: &mut Draft<'_, V>,
+fn require_one_chance(
+    draft: &mut Draft<'_>,
     sale: &Sale,
     customer: UserId,
     identities: &[PersonUsage],
@@ -285,11 +280,7 @@ fn require_one_chance<V: View>(
 }
 
 /// Leaves a waitlist. Doing so twice changes nothing.
-fn leave<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    command: WaitlistLeave,
-) -> Result<Done, Refusal> {
+fn leave(draft: &mut Draft<'_>, customer: UserId, command: WaitlistLeave) -> Result<Done, Refusal> {
     let entry = draft.get::<WaitlistEntry>(command.id).filter(|entry| entry.customer == customer);
     let entry: Arc<WaitlistEntry> = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
     if entry.is_waiting() {

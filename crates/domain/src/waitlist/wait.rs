@@ -11,10 +11,10 @@ use crate::kernel::value::Millis;
 use crate::order::row::Order;
 use crate::sale::row::Sale;
 use crate::stock::row::{Bucket, Pool, PoolId};
-use crate::view::View;
+use crate::view::View as _;
 
 /// Returns the time until which a draw's free units are held back, or `None` if they are not.
-pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Millis> {
+pub(crate) fn until(draft: &mut Draft<'_>, draw: &Draw) -> Option<Millis> {
     let wait = draft.has(Feature::WaitingUnits).then(|| draft.get::<UnitsWait>(draw.sale))??;
     (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
 }
@@ -22,7 +22,7 @@ pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Mi
 /// Reserves a sale's free units for one payment period when they are too few for any entry of its
 /// draw, so that later buyers cannot take them. Units that were reserved before start no new
 /// period. Returns when the current period ends, or `None` if none is running.
-pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw) -> Option<Millis> {
+pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale, draw: &Draw) -> Option<Millis> {
     if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
         return None;
     }
@@ -35,7 +35,7 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw)
 
 /// Returns whether any entrant of the draw is still waiting and could be served, given enough
 /// units.
-fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
+fn has_entries(draft: &Draft<'_>, draw: &Draw) -> bool {
     let mut heads = heads::each(draft, PoolId::Sale(draw.sale), u8::MAX);
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
@@ -43,7 +43,7 @@ fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
 /// Returns whether this decision freed units in a sale that had none available, and they were not
 /// already reserved for its draw during the period `last`. Units from an order placed after that
 /// period count as already reserved.
-fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
+fn are_new(draft: &mut Draft<'_>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();
     let freed = freed.filter(|it| it.pool == pool && it.movement.to == Bucket::Available);

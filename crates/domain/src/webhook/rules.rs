@@ -20,7 +20,7 @@ use crate::kernel::value::{
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::view::View;
+use crate::view::View as _;
 
 /// The most event names in one webhook; more than there are kinds of event.
 const EVENTS_MAX: usize = 100;
@@ -43,7 +43,7 @@ impl Rule for WebhookCreate {
         WRITE
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         check_url(&self.url)?;
         check_events(&self.events)?;
         check_secret(&self.secret)?;
@@ -81,7 +81,7 @@ impl Rule for WebhookUpdate {
         WRITE
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
         field::version(webhook.row, Some(self.if_version))?;
         self.url.as_deref().map_or(Ok(()), check_url)?;
@@ -110,7 +110,7 @@ impl Rule for WebhookRemove {
         WRITE
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
         draft.delete::<Webhook>(self.id);
         draft.delete::<WebhookProgress>(self.id);
@@ -130,7 +130,7 @@ impl Rule for WebhookRotate {
         WRITE
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         check_secret(&self.secret)?;
         self.check().refuse()?;
         let (webhook, progress) = existing(draft, self.id)?;
@@ -151,7 +151,7 @@ impl Rule for WebhookTest {
 
     /// Returns the webhook and its progress unchanged. The command exists to leave an entry in the
     /// audit log.
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
         Ok(Done::Webhook(webhook, progress))
     }
@@ -162,7 +162,7 @@ impl Rule for WebhookReplay {
         WRITE
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
         let removed = draft.get::<Retention>(()).map(|row| row.events).unwrap_or_default();
         field::require(self.after >= EventPosition::end_of(removed), "/after", "expired")?;
@@ -177,7 +177,7 @@ impl Rule for WebhookReport {
         Needs::Node
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         report(draft, self)
     }
 }
@@ -186,7 +186,7 @@ impl Rule for WebhookReport {
 /// Disables the webhook if its endpoint is gone or has failed for too long. The report is ignored
 /// if the progress has changed since, because staff requested a replay or another node reported
 /// first.
-fn report<V: View>(draft: &mut Draft<'_, V>, command: &WebhookReport) -> Result<Done, Refusal> {
+fn report(draft: &mut Draft<'_>, command: &WebhookReport) -> Result<Done, Refusal> {
     field::require(command.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
     for code in command.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {
         field::text("/code", code, WORD_CHARS_MAX)?;
@@ -248,8 +248,8 @@ fn kept(before: &[Delivery], more: &[Delivery]) -> Vec<Delivery> {
     kept
 }
 
-fn existing<V: View>(
-    draft: &mut Draft<'_, V>,
+fn existing(
+    draft: &mut Draft<'_>,
     id: WebhookId,
 ) -> Result<(Arc<Webhook>, Arc<WebhookProgress>), Refusal> {
     let rows = draft.get::<Webhook>(id).zip(draft.get::<WebhookProgress>(id));
@@ -257,8 +257,8 @@ fn existing<V: View>(
 }
 
 /// Resumes delivery after the given position at once, and clears the failures.
-fn restart<V: View>(
-    draft: &mut Draft<'_, V>,
+fn restart(
+    draft: &mut Draft<'_>,
     progress: &WebhookProgress,
     after: EventPosition,
 ) -> Arc<WebhookProgress> {

@@ -18,14 +18,14 @@ use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 use crate::stock::movements::pool_of;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::View as _;
 
 impl Rule for WishlistSet {
     fn needs(&self) -> Needs {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         set(draft, user(actor)?, self)
     }
 }
@@ -35,7 +35,7 @@ impl Rule for WishlistRemove {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         remove(draft, user(actor)?, self.target)
     }
 }
@@ -45,7 +45,7 @@ impl Rule for WishlistClear {
         Needs::AnyUser
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         clear(draft, user(actor)?);
         Ok(Done::WishesRemoved)
     }
@@ -68,18 +68,14 @@ impl Rule for WishlistOrder {
         self.address.as_ref().and_then(ShipTo::sealed)
     }
 
-    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         order(draft, user(actor)?, self, false)
     }
 }
 
 /// Puts a product or sale on the customer's wishlist, or sets its quantity there. Refuses if the
 /// product is discontinued or the list is full, but does not check stock.
-fn set<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    command: &WishlistSet,
-) -> Result<Done, Refusal> {
+fn set(draft: &mut Draft<'_>, customer: UserId, command: &WishlistSet) -> Result<Done, Refusal> {
     let WishlistSet { target, quantity } = *command;
     field::check().quantity("/quantity", quantity).refuse()?;
     let (product, sale) = create::target(draft, target)?;
@@ -97,11 +93,7 @@ fn set<V: View>(
     Ok(Done::Wish(Box::new(Wish::of(*item, &product, sale.as_deref(), *pool))))
 }
 
-fn remove<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    target: PoolId,
-) -> Result<Done, Refusal> {
+fn remove(draft: &mut Draft<'_>, customer: UserId, target: PoolId) -> Result<Done, Refusal> {
     let key = (customer, target);
     draft.get::<WishlistItem>(key).ok_or(Refusal::NotFound(Kind::WishlistItem))?;
     draft.delete::<WishlistItem>(key);
@@ -109,7 +101,7 @@ fn remove<V: View>(
 }
 
 /// Takes everything off a wishlist.
-pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn clear(draft: &mut Draft<'_>, customer: UserId) {
     for target in targets(draft, customer, WISHLIST_ITEMS_MAX) {
         draft.delete::<WishlistItem>((customer, target));
     }
@@ -118,8 +110,8 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
 /// Places one order for the whole wishlist except draft products, with the checks of any order.
 /// What was bought is taken off the list. Refuses if the list has nothing to order, or more than
 /// `LINES_MAX` lines.
-pub(crate) fn order<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn order(
+    draft: &mut Draft<'_>,
     customer: UserId,
     command: &WishlistOrder,
     is_reservation: bool,
@@ -137,7 +129,7 @@ pub(crate) fn order<V: View>(
 /// Returns the lines for an order of the whole list, in the order in which they were added, and at
 /// most one more than an order may have. Draft products are left out, as they are when the list is
 /// shown.
-pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<RequestedLine> {
+pub(crate) fn lines(draft: &mut Draft<'_>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, WISHLIST_ITEMS_MAX).into_iter();
     let shown =
         targets.filter(|it| !matches!(create::target(draft, *it), Err(Refusal::NotFound(_))));
@@ -150,7 +142,7 @@ pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<
 /// Returns up to `limit` products and sales on the customer's wishlist, in the order in which they
 /// were added. Reads the state from before this decision, which is current because timers never
 /// change wishlists.
-fn targets<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> Vec<PoolId> {
+fn targets(draft: &Draft<'_>, customer: UserId, limit: usize) -> Vec<PoolId> {
     let first = (customer, REVISIONS.0, PoolId::Product(ProductId::new(0)));
     let last = (customer, REVISIONS.1, PoolId::Sale(SaleId::new(u128::MAX)));
     let keys = draft.base().scan::<WishlistByCustomer>(first, last, limit);

@@ -350,8 +350,9 @@ impl Witness {
     fn recount(&mut self, now: &Memory, outcome: &DrawReport) -> Verdict {
         let (sale, draw) = (outcome.sale, now.get::<Draw>(outcome.sale).unwrap());
         prop_assert_eq!(outcome.reached(), draw.cursor);
+        let shuffle = draw.shuffle();
         for place in 0..draw.cursor {
-            let entrant = &self.entrants[&(sale, draw.shuffle().unwrap().index_at(place))];
+            let entrant = &self.entrants[&(sale, shuffle.as_ref().unwrap().index_at(place))];
             let fate = now.get::<DrawPlace>((sale, place)).unwrap().fate;
             prop_assert!(Self::fates(entrant, now).contains(&fate), "{fate:?} for {entrant:?}");
             *self.met.entry(fate.as_str()).or_default() += 1;

@@ -55,6 +55,7 @@ mod tax;
 mod told;
 mod totals;
 mod users;
+mod values;
 mod variants;
 mod waitlist;
 mod webhooks;

@@ -1,6 +1,7 @@
 //! A small shop: one product, one sale, and short words for what its people ask.
 
 use std::cell::RefCell;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use firstcome_domain::command::*;
@@ -8,7 +9,8 @@ use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::Event;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::identity::Pass;
-use firstcome_domain::kernel::row::{Index, Row};
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::row::{Row, TableId};
 pub(crate) use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::mailing::Audience;
@@ -17,16 +19,17 @@ use firstcome_domain::outcome::Done;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
-use firstcome_domain::registry::Declared;
+use firstcome_domain::registry::{AnyRow, Declared, INDEXES, TABLES};
 use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Balances, PoolId};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{Currency, EmailIndex, Language, Money, Sealed};
+use firstcome_domain::view::{KeySink, RowSource};
 use firstcome_domain::{
     AddressId, Answer, Change, Decision, EffectId, MessageId, Millis, OrderId, Outcome, ProductId,
-    Refusal, SaleId, SessionId, UserId, View, WaitlistEntryId, invariant,
+    Refusal, SaleId, SessionId, UserId, WaitlistEntryId, invariant,
 };
 use firstcome_testing::fixture;
 use firstcome_testing::memory::{Lookups as _, Memory, Step};
@@ -565,22 +568,33 @@ impl<'a> Counting<'a> {
         Self { rows, reads: RefCell::default() }
     }
 
-    fn note(&self, read: String) {
-        self.reads.borrow_mut().push(read);
+    fn note(&self, table: TableId, keys: &str) {
+        let tables = TABLES.iter().map(|it| (it.table, it.name));
+        let mut names = tables.chain(INDEXES.iter().map(|it| (it.table, it.name)));
+        let (_, name) = names.find(|(id, _)| *id == table).unwrap();
+        self.reads.borrow_mut().push(format!("{name} {keys}"));
     }
 }
 
-impl View for Counting<'_> {
-    fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
-        self.note(format!("{} {key:?}", R::NAME));
-        self.rows.get(key)
+impl RowSource for Counting<'_> {
+    fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow> {
+        self.note(table, &format!("{key:?}"));
+        self.rows.any_row(table, key)
     }
-    fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
-        self.note(format!("{} {first:?}..={last:?}", I::NAME));
-        self.rows.scan::<I>(first, last, limit)
+
+    fn index_keys(
+        &self,
+        index: TableId,
+        range: RangeInclusive<Key>,
+        limit: usize,
+        sink: KeySink<'_>,
+    ) {
+        self.note(index, &format!("{range:?}"));
+        self.rows.index_keys(index, range, limit, sink);
     }
-    fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
-        self.note(format!("{} {first:?}..", R::NAME));
-        self.rows.rows(first, limit)
+
+    fn any_rows(&self, table: TableId, first: Key, limit: usize) -> Vec<AnyRow> {
+        self.note(table, &format!("{first:?}.."));
+        self.rows.any_rows(table, first, limit)
     }
 }

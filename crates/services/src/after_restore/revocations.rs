@@ -15,7 +15,7 @@ use firstcome_domain::user::row::{UserStatus, UsersByMaster};
 use firstcome_domain::user::{User, may_be_erased};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::webhook::Webhook;
-use firstcome_domain::{Action, Command, Role, UserId, View};
+use firstcome_domain::{Action, Command, Role, RowSource, UserId, View as _};
 use firstcome_raft::LaterActions;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_secrets::keys::Keys;
@@ -91,7 +91,7 @@ impl Revocations {
 
     /// Collects the revocations among the actions that were logged after the restore point. `rows`
     /// is the restored state.
-    pub fn of(later: &LaterActions, rows: &impl View) -> Self {
+    pub fn of(later: &LaterActions, rows: &dyn RowSource) -> Self {
         let mut all = Self::default();
         let done = later.done.iter().map(|action| (action, true));
         for (action, is_done) in done.chain(later.asked.iter().map(|action| (action, false))) {
@@ -137,7 +137,7 @@ impl Revocations {
 
     /// Returns the collected revocations, such as erased users and retired keys, that the restored
     /// state `rows` lacks and that must therefore be repeated.
-    pub fn missing_in(&self, rows: &impl View) -> Revoked {
+    pub fn missing_in(&self, rows: &dyn RowSource) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);
         // A shop's own users have no row before they order, so they are blocked without one.
@@ -179,7 +179,7 @@ impl Revocations {
 
     /// Returns the master key version needed to repeat key rotations and retirements after a
     /// restore, or `None` if none is needed.
-    pub fn needs_version(&self, rows: &impl View) -> Option<u32> {
+    pub fn needs_version(&self, rows: &dyn RowSource) -> Option<u32> {
         let keyring = keyring(rows);
         if self.retired.is_empty() {
             keyring.active().map(|it| it.number).filter(|_| !self.rotated.is_empty())
@@ -192,7 +192,7 @@ impl Revocations {
     /// `node`, or an empty list when done. Without `keys`, key changes are skipped.
     pub fn next(
         &mut self,
-        rows: &impl View,
+        rows: &dyn RowSource,
         keys: Option<&Keys>,
         (cluster, node): (&str, u64),
     ) -> Vec<Command> {
@@ -216,7 +216,7 @@ impl Revocations {
         }
     }
 
-    fn users(&self, rows: &impl View) -> Vec<Command> {
+    fn users(&self, rows: &dyn RowSource) -> Vec<Command> {
         let Revoked { erased, blocked, demoted, .. } = self.missing_in(rows);
         let erase = |id| Action::UserErase(UserErase { id, if_version: None });
         let managed: BTreeSet<UserId> = blocked.iter().chain(&demoted).copied().collect();
@@ -231,12 +231,12 @@ impl Revocations {
         erased.into_iter().map(erase).chain(managed.into_iter().map(manage)).map(by_staff).collect()
     }
 
-    fn second_factors(&self, rows: &impl View) -> Vec<Command> {
+    fn second_factors(&self, rows: &dyn RowSource) -> Vec<Command> {
         let missing = self.second_factors.missing_in(rows);
         missing.into_iter().map(Action::SecondFactorRestore).map(by_staff).collect()
     }
 
-    fn webhooks(&self, rows: &impl View) -> Vec<Command> {
+    fn webhooks(&self, rows: &dyn RowSource) -> Vec<Command> {
         let change = |id| match self.webhooks.get(&id).cloned().flatten() {
             Some(secret) => Action::WebhookRotate(WebhookRotate { id, secret, overlap_ms: 0 }),
             None => Action::WebhookRemove(WebhookRemove { id }),
@@ -246,7 +246,7 @@ impl Revocations {
 
     /// Returns the commands that activate a new master key version, which must happen before old
     /// ones are retired. The list is empty if none is to be retired, or a key is missing.
-    fn activate(&self, rows: &impl View, keys: &Keys, add: MasterVersionAdd) -> Vec<Command> {
+    fn activate(&self, rows: &dyn RowSource, keys: &Keys, add: MasterVersionAdd) -> Vec<Command> {
         let keyring = keyring(rows);
         let number = self.active_in(&keyring).filter(|_| !self.retired.is_empty());
         let Some((number, keys)) =
@@ -263,7 +263,12 @@ impl Revocations {
 
     /// Returns the commands that rewrap the next batch of users' data keys with the active master
     /// key version, and the next step. `from` is the old version and user id to resume at.
-    fn rewrap(&self, rows: &impl View, keys: &Keys, from: (u32, UserId)) -> (Vec<Command>, Step) {
+    fn rewrap(
+        &self,
+        rows: &dyn RowSource,
+        keys: &Keys,
+        from: (u32, UserId),
+    ) -> (Vec<Command>, Step) {
         let active = keyring(rows).active().and_then(|it| keys.version(it.number));
         let is_other = |number: &&u32| active.is_some_and(|it| it.number != **number);
         let (Some(active), Some(&old)) = (active, self.retired.range(from.0..).find(is_other))
@@ -291,7 +296,7 @@ impl Revocations {
 
     /// Returns the commands that retire master key versions and rotate cluster keys, as had
     /// happened after the restore point.
-    fn retire(&self, rows: &impl View, keys: &Keys) -> Vec<Command> {
+    fn retire(&self, rows: &dyn RowSource, keys: &Keys) -> Vec<Command> {
         let keyring = keyring(rows);
         let retire = |number| Action::MasterVersionRetire(MasterVersionRetire { number });
         let new = self.rotated.iter().filter_map(|purpose| next_key(keys, &keyring, *purpose));
@@ -306,6 +311,6 @@ impl Revocations {
     }
 }
 
-fn keyring(rows: &impl View) -> Keyring {
+fn keyring(rows: &dyn RowSource) -> Keyring {
     rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
 }

@@ -9,7 +9,7 @@ use firstcome_domain::command::{CheckedCode, SecondFactorRestore, SessionOpenWit
 use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, UserId, View};
+use firstcome_domain::{Action, RowSource, UserId, View as _};
 
 /// The last state of each factor that a later action names.
 #[derive(Debug, Default)]
@@ -43,7 +43,7 @@ pub(super) const fn user_of(action: &Action) -> Option<UserId> {
 impl SecondFactors {
     /// Updates the tracked second factor of a user with one action that was logged after the
     /// restore point. `rows` is the restored state.
-    pub(super) fn follow(&mut self, action: &Action, rows: &impl View) {
+    pub(super) fn follow(&mut self, action: &Action, rows: &dyn RowSource) {
         let Some(user) = user_of(action).and_then(|id| rows.get::<User>(id)) else { return };
         let state = self.0.entry(user.id).or_insert_with(|| State::of(&user));
         match (action, &mut state.confirmed) {
@@ -68,7 +68,7 @@ impl SecondFactors {
 
     /// Returns a command for each account whose second factor in the restored `rows` differs from
     /// its latest state.
-    pub(super) fn missing_in(&self, rows: &impl View) -> Vec<SecondFactorRestore> {
+    pub(super) fn missing_in(&self, rows: &dyn RowSource) -> Vec<SecondFactorRestore> {
         let differs = |(id, state): &(&UserId, &State)| {
             let user = rows.get::<User>(**id).filter(|user| user.account.is_some());
             user.is_some_and(|user| State::of(&user).confirmed != state.confirmed)

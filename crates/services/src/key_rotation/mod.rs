@@ -12,7 +12,7 @@ use firstcome_domain::kernel::row::Index;
 use firstcome_domain::keyring::command::REKEYED_MAX;
 use firstcome_domain::user::User;
 use firstcome_domain::user::row::{UsersByEmailKey, UsersByMaster};
-use firstcome_domain::{Action, Outcome, UserId, View, keyring};
+use firstcome_domain::{Action, Outcome, RowSource, UserId, View as _, keyring};
 use firstcome_raft::Node;
 use firstcome_secrets::account::{UnlockedAccount, email_indexes};
 use firstcome_secrets::keyring::KeyLoader;
@@ -156,7 +156,11 @@ impl KeyRotation {
 
 /// Returns the next batch of `(key version, user)` entries of index `I`, starting at `from`, whose
 /// key version is not `current`.
-fn outdated<I: Index<Key = Cursor>>(rows: &impl View, current: u32, from: Cursor) -> Vec<Cursor> {
+fn outdated<I: Index<Key = Cursor>>(
+    rows: &dyn RowSource,
+    current: u32,
+    from: Cursor,
+) -> Vec<Cursor> {
     let before = (current.saturating_sub(1), UserId::new(u128::MAX));
     let behind = (current.saturating_add(1), UserId::new(0));
     let mut found =

@@ -8,6 +8,7 @@ use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::id::{AddressId, UserId};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::REVISIONS;
+use firstcome_domain::kernel::row::Row as _;
 use firstcome_domain::value::ADDRESSES_MAX;
 
 use super::page::{Cursor, Page};
@@ -26,7 +27,8 @@ impl RowReader<'_> {
         for (.., id) in
             self.keys::<AddressesByCustomer>(low, high, Direction::Ascending, ADDRESSES_MAX)?
         {
-            let row = self.load::<Address>(&Key::of(&(customer, id)), since, &mut Vec::new())?;
+            let row =
+                self.load(Address::TABLE, &Key::of(&(customer, id)), since, &mut Vec::new())?;
             if row.typed::<Address>().is_some_and(|it| it.is_default) {
                 return Ok(row);
             }

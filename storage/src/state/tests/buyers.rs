@@ -59,8 +59,12 @@ fn a_signed_in_buyer_is_in_memory_and_never_stale() {
         let outcome = decided.unwrap()[0].outcome().unwrap();
         let view = state.view().unwrap();
         let cache = view.rows().cache;
-        assert_eq!(cache.get::<Session>(&Key::of(&SESSION)).is_some(), expected.0, "{outcome:?}");
-        assert_eq!(cache.get::<User>(&Key::of(&KIM)).is_some(), revision > 1);
+        assert_eq!(
+            cache.get(Session::TABLE, &Key::of(&SESSION)).is_some(),
+            expected.0,
+            "{outcome:?}"
+        );
+        assert_eq!(cache.get(User::TABLE, &Key::of(&KIM)).is_some(), revision > 1);
         assert_eq!(cache.buyers.default_address(KIM).is_some(), revision > 1);
         views.push((view, expected));
         for (view, expected) in &views {

@@ -7,11 +7,10 @@ use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
 use crate::sale::row::Sale;
-use crate::view::View;
 
 impl DrawTerms {
     /// Returns the current terms of a sale.
-    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Self {
+    pub(super) fn of(draft: &mut Draft<'_>, sale: &Sale) -> Self {
         let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
         let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
         Self { opens_at, price, per_customer_limit, pay_within_ms }
@@ -20,12 +19,12 @@ impl DrawTerms {
 
 impl DrawReport {
     /// Returns the report of a sale's draw, if there is one.
-    pub(super) fn of<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<Self> {
+    pub(super) fn of(draft: &mut Draft<'_>, sale: SaleId) -> Option<Self> {
         draft.has(Feature::DrawReports).then(|| draft.get(sale))?.map(Arc::unwrap_or_clone)
     }
 
     /// Writes the report with this decision's revision.
-    pub(super) fn store<V: View>(self, draft: &mut Draft<'_, V>) {
+    pub(super) fn store(self, draft: &mut Draft<'_>) {
         draft.put(Self { revision: draft.stamp().revision, ..self });
     }
 }

@@ -9,12 +9,11 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
 use crate::sale::row::Sale;
 use crate::stock::row::{Pool, PoolId};
-use crate::view::View;
 
 /// Creates the record of staff interventions for a draw that is being frozen, unless it exists
 /// already. If the sale is paused while entrants wait, records that pause. Does nothing without
 /// `Feature::Acts`.
-pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+pub(super) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
     if sale.paused && draft.get::<Pool>(PoolId::Sale(sale.id)).is_some_and(|it| it.waiting > 0) {
         record(draft, sale.id, ActKind::Pause);
     } else if draft.has(Feature::Acts) && draft.get::<DrawActs>(sale.id).is_none() {
@@ -25,7 +24,7 @@ pub(super) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
 /// Records one staff intervention in a sale's draw, for cases that comparing the written rows would
 /// not detect. Also updates the revision of the draw's report, if it has one. Does nothing without
 /// `Feature::Acts`.
-pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActKind) {
+pub(super) fn record(draft: &mut Draft<'_>, sale: SaleId, kind: ActKind) {
     if draft.has(Feature::Acts) {
         let mut row = draft.get(sale).map_or(DrawActs::new(sale), Arc::unwrap_or_clone);
         row.add(Act { at: draft.now(), kind, count: 1 });
@@ -35,7 +34,7 @@ pub(super) fn record<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, kind: ActK
 
 /// Writes a draw's list of staff interventions. If the draw has a report yet, also updates the
 /// report's revision, because it shows them.
-pub(super) fn store<V: View>(draft: &mut Draft<'_, V>, row: DrawActs) {
+pub(super) fn store(draft: &mut Draft<'_>, row: DrawActs) {
     if let Some(report) = DrawReport::of(draft, row.sale) {
         report.store(draft);
     }

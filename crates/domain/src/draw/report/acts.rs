@@ -25,14 +25,14 @@ use crate::settings::row::{Settings, SettingsExtra};
 use crate::shop::row::Shop;
 use crate::stock::row::{Bucket, Pool, PoolId, Reason};
 use crate::user::row::{User, UserStatus};
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 
 /// The acts of one command in one draw, each with its count.
 type Found = BTreeMap<ActKind, u64>;
 
 /// Detects how this staff command has intervened in any draw, and records that in the draw's acts.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     if !draft.has(Feature::Acts) {
         return;
     }
@@ -81,7 +81,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
 /// Returns the sales whose draw this decision may have affected, possibly with duplicates. A change
 /// of the shop or its settings affects every draw. Changes to entrants' accounts are not
 /// considered.
-fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
+fn concerned(draft: &Draft<'_>) -> Vec<SaleId> {
     let base = draft.base();
     if draft.has_written::<Shop>(())
         || draft.has_written::<Settings>(())
@@ -107,7 +107,7 @@ fn concerned<V: View>(draft: &Draft<'_, V>) -> Vec<SaleId> {
 /// Returns whether this decision already counts as an intervention in the sale's draw report, or
 /// will when the draw reaches the affected entrant. If so, it needs no separate entry in
 /// `DrawActs`.
-fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
+fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
     let count = |it: &DrawReport| {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
@@ -131,12 +131,7 @@ fn is_shown<V: View>(draft: &Draft<'_, V>, sale: SaleId) -> bool {
 /// waiting (`is_waited_for`). A pause of the sale counts only once `draw` is frozen. Closing it now
 /// counts only if units are still held and it is not called off. A decision that closes the sale is
 /// not also counted for a worse price, limit or time to pay.
-fn offer_acts<V: View>(
-    draft: &Draft<'_, V>,
-    old: &Sale,
-    draw: &Draw,
-    is_waited_for: bool,
-) -> Vec<ActKind> {
+fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -> Vec<ActKind> {
     let (base, after, pool) = (draft.base(), draft.after(), PoolId::Sale(old.id));
     let Some((new, (was, is))) =
         after.get::<Sale>(old.id).zip(Shown::of(base, pool).zip(Shown::of(&after, pool)))
@@ -285,7 +280,7 @@ fn mask_harmless_product_fields(old: &Product, new: &Product) -> Product {
 
 /// Checks whether the settings changed from `base` to `after` in a way that may disadvantage the
 /// sale's entrants.
-fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool {
+fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) -> bool {
     let (old, new) = (base.settings(), after.settings());
     let Settings {
         pay_within_ms,
@@ -355,12 +350,7 @@ fn has_worse_settings(base: &impl View, after: &impl View, sale: &Sale) -> bool 
 /// or gave a winner's order less time to pay, another address, another customer or a higher total.
 /// `is_waited_for` says whether entrants are still waiting. With `Feature::WholeSaleActs`, units of
 /// the sale's other variants count too, as do units added to an existing order.
-fn find_order_acts<V: View>(
-    draft: &Draft<'_, V>,
-    sale: &Sale,
-    is_waited_for: bool,
-    found: &mut Found,
-) {
+fn find_order_acts(draft: &Draft<'_>, sale: &Sale, is_waited_for: bool, found: &mut Found) {
     let is_act = |(before, now): (Option<&Order>, &Order)| {
         let units = |order: &Order| -> u32 {
             let lines = order.lines.iter().filter(|it| it.whole_sale() == Some(sale.whole()));
@@ -397,12 +387,7 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 /// from a winner who did not ask to return them, or held back. Units count as held back if they
 /// return from scrap after the freeze, or are added to a draw without stock once the order of its
 /// waiting entrants is known.
-fn find_stock_acts<V: View>(
-    draft: &Draft<'_, V>,
-    draw: &Draw,
-    is_waited_for: bool,
-    found: &mut Found,
-) {
+fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
     let (base, sale) = (draft.base(), draw.sale);
     // Staff know the order, and could still close the sale without a trace.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
@@ -441,7 +426,7 @@ fn find_stock_acts<V: View>(
 /// Returns the draws in which staff have just changed the account of a waiting entrant or an unpaid
 /// winner. An account that is blocked before or after the change counts only if its role changed,
 /// because blocking already shows in the entrant's place.
-fn changed_entrants<V: View>(draft: &mut Draft<'_, V>) -> BTreeSet<SaleId> {
+fn changed_entrants(draft: &mut Draft<'_>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =
             [old.status, new.status].contains(&UserStatus::Blocked) && old.role == new.role;

@@ -13,25 +13,24 @@ use crate::order::row::{EndReason, Line, Order, Status};
 use crate::order::unpaid;
 use crate::seeded::draws as seeded;
 use crate::stock::row::{PoolId, Reason};
-use crate::view::View;
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
 /// Checks whether `units` are enough for any entry that the draw's cursor has not reached, even one
 /// that staff have removed. If so, the cursor should advance.
-pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units: u8) -> bool {
+pub(crate) fn has_fitting(draft: &mut Draft<'_>, draw: &Draw, units: u8) -> bool {
     let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
 }
 
 /// Returns the smallest quantity among the entries that staff removed and the draw has not reached
 /// yet, or `None` if there are none.
-pub(crate) fn least_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<u32> {
+pub(crate) fn least_removed(draft: &mut Draft<'_>, sale: SaleId) -> Option<u32> {
     let removed = draft.has(Feature::DrawReports).then(|| draft.get::<RemovedAhead>(sale))??;
     removed.entries.keys().next().copied()
 }
 
 /// Returns whether staff removed the draw entry that `lot` identifies before the draw reached it.
-pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: Lot) -> bool {
+pub(crate) fn is_removed(draft: &mut Draft<'_>, sale: SaleId, lot: Lot) -> bool {
     draft
         .get::<EarlyStatus>((sale, lot.index))
         .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
@@ -40,8 +39,8 @@ pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: L
 /// Records the initial status of the place that the draw has just reached, consuming any
 /// `EarlyStatus` stored for its entry. `index` is the entry's leaf index. Returns `false`, and does
 /// nothing, if the draw has no report.
-pub(crate) fn reach<V: View>(
-    draft: &mut Draft<'_, V>,
+pub(crate) fn reach(
+    draft: &mut Draft<'_>,
     draw: &Draw,
     index: u32,
     entry: Option<&WaitlistEntry>,
@@ -72,16 +71,13 @@ pub(crate) fn reach<V: View>(
 
 /// Returns an entry's place in its draw's report, or `None` if there is no report or the draw has
 /// not reached the entry.
-pub(crate) fn of_entry<V: View>(
-    draft: &mut Draft<'_, V>,
-    entry: &WaitlistEntry,
-) -> Option<DrawPlace> {
+pub(crate) fn of_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Option<DrawPlace> {
     get(draft, entry.pool, entry.lot?.passed_at)
 }
 
 /// Records for the draw's report that an entry ended without an order: it left, was over the limit,
 /// or was removed by the shop. Records nothing if it ended because the sale closed.
-pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, why: EntryEnd) {
+pub(crate) fn end_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry, why: EntryEnd) {
     let fate = match why {
         EntryEnd::SaleClosed => return,
         EntryEnd::ByCustomer | EntryEnd::Bought if !draft.is_staff_act_on(entry.customer) => {
@@ -102,7 +98,7 @@ pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry
 /// Records for the draw's report that staff ordered another variant for an entrant, whose entry is
 /// skipped while that order is unpaid. If the draw has already reached the entry, its place counts
 /// as removed by the shop. Does nothing for an entry outside a draw.
-pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
+pub(crate) fn mark_entry_blocked(draft: &mut Draft<'_>, entry: &WaitlistEntry) {
     note(
         draft,
         entry,
@@ -112,7 +108,7 @@ pub(crate) fn mark_entry_blocked<V: View>(draft: &mut Draft<'_, V>, entry: &Wait
 
 /// Sets the quantity of an entry's place in the draw's report, after the entry was reduced. Does
 /// nothing if the draw has not reached the entry.
-pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, quantity: u32) {
+pub(crate) fn lower(draft: &mut Draft<'_>, entry: &WaitlistEntry, quantity: u32) {
     if let Some(place) = of_entry(draft, entry) {
         store(draft, DrawPlace { quantity, ..place });
     }
@@ -120,7 +116,7 @@ pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, qu
 
 /// Marks the draw place behind a new order's line, if there is one, as holding units. If staff had
 /// removed that place, this also counts as an intervention.
-pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
+pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {
             // Staff have undone the removal, but it still counts as an intervention.
@@ -134,7 +130,7 @@ pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
 /// Sets the status of the draw place that won this order line, if any, after the line was paid for
 /// or lost units. A place that the shop removed keeps that status. If staff blocked the place,
 /// `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
-pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: PlaceStatus) {
+pub(crate) fn settle(draft: &mut Draft<'_>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
     }
@@ -144,12 +140,7 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Place
 /// customer cancelled, `Unpaid` if the order ended unpaid without an act of staff, and otherwise
 /// `RemovedByShop`. If the units had already left the shop, the place keeps its status, unless
 /// `reason` is `Reason::Cancel` and the cluster has `Feature::Acts`.
-pub(crate) fn release<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    line: &Line,
-    reason: Reason,
-) {
+pub(crate) fn release(draft: &mut Draft<'_>, order: &Order, line: &Line, reason: Reason) {
     let never_left = order.is_unshipped() || (reason == Reason::Cancel && draft.has(Feature::Acts));
     let fate = match order.reason {
         _ if !never_left => return,
@@ -168,11 +159,7 @@ pub(crate) fn release<V: View>(
 /// nobody else can verify. If it `removes` the units at once, the place counts as removed by the
 /// shop. Otherwise it is listed as a staff intervention, but only with `Feature::Acts`. Does
 /// nothing for a line that was not won in a draw.
-pub(crate) fn note_withdrawal_by_staff<V: View>(
-    draft: &mut Draft<'_, V>,
-    line: &Line,
-    removes: bool,
-) {
+pub(crate) fn note_withdrawal_by_staff(draft: &mut Draft<'_>, line: &Line, removes: bool) {
     match of_line(draft, line) {
         Some(place) if removes => advance(draft, place, PlaceStatus::RemovedByShop),
         Some(place) => act_writes::record(draft, place.sale, ActKind::Order),
@@ -182,11 +169,7 @@ pub(crate) fn note_withdrawal_by_staff<V: View>(
 
 /// For each line of the order that was won in a draw, adds `change` to that draw's count of places
 /// whose order was closed in the external shop.
-pub(crate) fn count_closed_elsewhere<V: View>(
-    draft: &mut Draft<'_, V>,
-    order: &Order,
-    change: i32,
-) {
+pub(crate) fn count_closed_elsewhere(draft: &mut Draft<'_>, order: &Order, change: i32) {
     for line in &order.lines {
         if let Some(DrawPlace { sale, .. }) = of_line(draft, line) {
             let before = draft.get::<ClosedPlaces>(sale).map_or(0, |it| it.count);
@@ -197,7 +180,7 @@ pub(crate) fn count_closed_elsewhere<V: View>(
 
 /// Marks the draw places that won this order as blocked by staff, if it is unpaid. If it then ends
 /// unpaid, they count as removed by the shop.
-pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+pub(crate) fn mark_order_blocked(draft: &mut Draft<'_>, order: &Order) {
     for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
         if let Some(place) = of_line(draft, line) {
             draft.put(DrawPlace { is_blocked_by_staff: true, ..place });
@@ -207,17 +190,17 @@ pub(crate) fn mark_order_blocked<V: View>(draft: &mut Draft<'_, V>, order: &Orde
 
 /// Marks the draw places of all the customer's unpaid orders as blocked by staff, since a blocked
 /// customer cannot pay.
-pub(crate) fn mark_customer_blocked<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+pub(crate) fn mark_customer_blocked(draft: &mut Draft<'_>, customer: UserId) {
     for order in unpaid::of_customer(draft, customer) {
         mark_order_blocked(draft, &order);
     }
 }
 
-fn of_line<V: View>(draft: &mut Draft<'_, V>, line: &Line) -> Option<DrawPlace> {
+fn of_line(draft: &mut Draft<'_>, line: &Line) -> Option<DrawPlace> {
     get(draft, line.pool, line.extra.draw_place)
 }
 
-fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> Option<DrawPlace> {
+fn get(draft: &mut Draft<'_>, pool: PoolId, place: Option<u32>) -> Option<DrawPlace> {
     let (PoolId::Sale(sale), Some(place)) = (pool, place) else { return None };
     draft.get::<DrawPlace>((sale, place)).map(|row| *row)
 }
@@ -226,7 +209,7 @@ fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> O
 /// and otherwise in an `EarlyStatus` row that applies once it does. A removal by the shop before
 /// then is also counted in `RemovedAhead`. Does nothing for an entry outside a draw, without
 /// `Feature::DrawReports`, or if the draw was frozen without a report.
-fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceStatus) {
+fn note(draft: &mut Draft<'_>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
     if let Some(place) = of_entry(draft, entry) {
@@ -244,7 +227,7 @@ fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: PlaceSta
 
 /// Adds `change` to the count of entries for `early.quantity` units that staff removed before the
 /// draw reached them.
-fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change: i32) {
+fn count_removed(draft: &mut Draft<'_>, early: &EarlyStatus, change: i32) {
     let sale = early.sale;
     let row = draft.get::<RemovedAhead>(sale);
     let mut entries = row.map_or_else(BTreeMap::new, |row| row.entries.clone());
@@ -261,7 +244,7 @@ fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyStatus, change:
 /// Sets a draw place's status to `fate`, unless it is `RemovedByShop`, which only a new order
 /// replaces. Also updates the counts in the draw's report. If staff blocked the place, `Unpaid` and
 /// `OverLimit` are stored as `RemovedByShop`.
-fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatus) {
+fn advance(draft: &mut Draft<'_>, place: DrawPlace, fate: PlaceStatus) {
     let is_by_shop =
         place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);
     if place.fate != PlaceStatus::RemovedByShop {
@@ -272,7 +255,7 @@ fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: PlaceStatu
     }
 }
 
-fn store<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace) {
+fn store(draft: &mut Draft<'_>, place: DrawPlace) {
     let Some(mut outcome) = DrawReport::of(draft, place.sale) else { return };
     let before = draft.get::<DrawPlace>((place.sale, place.place)).map(|it| it.fate);
     for (fate, count) in PlaceStatus::ALL.into_iter().zip(&mut outcome.fates) {

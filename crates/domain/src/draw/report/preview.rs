@@ -16,7 +16,7 @@ use crate::kernel::value::Stamp;
 use crate::registry::Declared;
 use crate::stock::row::PoolId;
 use crate::user::row::{User, UserStatus};
-use crate::view::View;
+use crate::view::RowSource;
 use crate::waitlist::queue;
 
 const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
@@ -25,7 +25,7 @@ const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
 /// draw reaches the affected entrant. Each pair is a sale and the field of its report that would
 /// grow.
 pub fn interventions(
-    view: &impl View,
+    view: &dyn RowSource,
     command: &Command,
     stamp: Stamp,
 ) -> BTreeSet<(SaleId, &'static str)> {

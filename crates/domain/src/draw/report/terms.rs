@@ -11,12 +11,12 @@ use crate::sale::row::Sale;
 use crate::settings::row::Settings;
 use crate::shop::row::Shop;
 use crate::stock::row::PoolId;
-use crate::view::View;
+use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitingByTicket;
 
 /// Records the terms that this decision changed in the reports of frozen draws.
-pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+pub(crate) fn follow(draft: &mut Draft<'_>) {
     if draft.changes() == 0 || !draft.has(Feature::DrawReports) {
         return;
     }
@@ -36,7 +36,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
-fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool) {
+fn compare(draft: &mut Draft<'_>, id: SaleId, has_new_shipping: bool) {
     let outcome = DrawReport::of(draft, id).filter(|it| it.state == ReportState::Serving);
     let Some((mut outcome, sale)) = outcome.zip(draft.get::<Sale>(id)) else { return };
     let before = outcome.changes.last().map_or(outcome.terms, |change| change.terms);
@@ -59,7 +59,7 @@ fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool
 
 /// Returns whether an entry of the draw was waiting before this decision. The decision itself may
 /// already have served it on the new terms.
-fn had_entrants(view: &impl View, sale: SaleId) -> bool {
+fn had_entrants(view: &dyn RowSource, sale: SaleId) -> bool {
     let (pool, draw) = (PoolId::Sale(sale), view.get::<Draw>(sale));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let first =

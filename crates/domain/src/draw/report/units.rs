@@ -10,7 +10,7 @@ use crate::kernel::row::REVISIONS;
 use crate::order::row::Line;
 use crate::sale::row::{Sale, SalesByProduct};
 use crate::stock::row::{Bucket, Movement, Pool, PoolId, Reason};
-use crate::view::View;
+use crate::view::View as _;
 use crate::waitlist::heads;
 
 /// Whose units move.
@@ -31,7 +31,7 @@ impl Party {
 }
 
 /// Starts the report of a draw whose list is being frozen.
-pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
     if !draft.has(Feature::DrawReports) {
         return;
     }
@@ -62,12 +62,7 @@ pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
 
 /// Adds a stock movement into or out of `available` to the unit counts of the pool's draw report,
 /// if it has one. Call this before the pool changes.
-pub(crate) fn count<V: View>(
-    draft: &mut Draft<'_, V>,
-    pool: &Pool,
-    movement: Movement,
-    party: Party,
-) {
+pub(crate) fn count(draft: &mut Draft<'_>, pool: &Pool, movement: Movement, party: Party) {
     let Movement { from, to, quantity, reason } = movement;
     let is_counted = [from, to].contains(&Bucket::Available) && reason != Reason::Leftover;
     let (PoolId::Sale(id), true) = (pool.id, is_counted) else { return };
@@ -97,7 +92,7 @@ pub(crate) fn count<V: View>(
 /// Records in the draw's report, if there is one, that its sale was closed or called off. Available
 /// units that an entrant could have had count as `past_entrants`. Must run before the waitlist is
 /// closed.
-pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, pool: &Pool) {
+pub(crate) fn close(draft: &mut Draft<'_>, sale: &Sale, pool: &Pool) {
     let outcome = DrawReport::of(draft, sale.id).filter(|it| it.state != state_of(sale));
     if let Some(mut outcome) = outcome {
         pass(draft, &mut outcome, (sale, pool), pool.balances.available);
@@ -116,8 +111,8 @@ const fn state_of(sale: &Sale) -> ReportState {
 /// Adds `quantity` units that leave the draw to the report's `past_entrants`, if an entrant could
 /// have been served. The first time, also lists this sale in the reports of the product's later
 /// draws. The caller stores `outcome`.
-fn pass<V: View>(
-    draft: &mut Draft<'_, V>,
+fn pass(
+    draft: &mut Draft<'_>,
     outcome: &mut DrawReport,
     (sale, pool): (&Sale, &Pool),
     quantity: u64,
@@ -136,7 +131,7 @@ fn pass<V: View>(
 }
 
 /// Adds a sale to `earlier_draws` in the existing reports of its product's later draws.
-fn tell_later_draws<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+fn tell_later_draws(draft: &mut Draft<'_>, sale: &Sale) {
     let first = (sale.product, false, REVISIONS.0, SaleId::new(0));
     let last = (sale.product, true, REVISIONS.1, SaleId::new(u128::MAX));
     for (.., id) in draft.base().scan::<SalesByProduct>(first, last, LISTED_MAX) {

@@ -22,7 +22,7 @@ use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::shop::Shop;
-use firstcome_domain::{OrderId, View};
+use firstcome_domain::{OrderId, RowSource, View as _};
 use firstcome_i18n::Locale;
 
 use self::writer::Writer;
@@ -73,7 +73,7 @@ impl OrderFacts {
     /// Collects the data for an order's mail: the order with its deadline extensions applied, its
     /// products and the shop. The address and signature are left unset. Returns `None` if there is
     /// no such order.
-    pub(super) fn read(rows: &impl View, id: OrderId) -> Option<Self> {
+    pub(super) fn read(rows: &dyn RowSource, id: OrderId) -> Option<Self> {
         let order = rows.get::<Order>(id)?;
         let extended = lazy::extended(rows, &order);
         let name = |id| rows.get::<Order>(id).map_or_else(|| id.to_string(), |it| name_of(&it));

@@ -7,7 +7,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::settings::row::SettingsExtra;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::Money;
-use firstcome_domain::{SaleId, View};
+use firstcome_domain::{RowSource, SaleId, View as _};
 
 use super::driver::{Buyer, Cart, CartLine, SampleSale};
 
@@ -16,7 +16,7 @@ impl SampleSale {
     /// country if that is served, or else to the first country that the shipping rules name.
     /// Returns `None` if there is no such sale. `makes_order` asks the checkout test to place a
     /// real test order in the external shop, and is ignored if the total is zero.
-    pub fn of(rows: &impl View, id: SaleId, makes_order: bool) -> Option<Self> {
+    pub fn of(rows: &dyn RowSource, id: SaleId, makes_order: bool) -> Option<Self> {
         let (sale, shop) = (rows.get::<Sale>(id)?, rows.shop());
         let (profile, currency) = (&shop.profile, sale.price.currency);
         let named = profile.shipping.iter().flat_map(|it| it.countries.iter().flatten().copied());

@@ -1,0 +1,11 @@
+//! Passwords in requests.
+
+use firstcome_api_types::password::*;
+
+#[test]
+fn a_password_is_read_and_never_shown() {
+    let read: Password = serde_json::from_str("\" s3cret\\u0000 \"").unwrap();
+    assert_eq!(read.as_ref(), " s3cret\0 ");
+    assert_eq!(format!("{read:?}"), "[redacted]");
+    assert!(serde_json::from_str::<Password>("12345678").is_err());
+}

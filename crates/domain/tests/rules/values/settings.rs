@@ -1,0 +1,14 @@
+//! The defaults of shop settings.
+
+use firstcome_domain::settings::row::*;
+
+#[test]
+fn pay_within_is_fifteen_minutes() {
+    assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
+}
+
+#[test]
+fn the_defaults_are_within_the_limits() {
+    assert_eq!(Settings::default().check().0, []);
+    assert_eq!(Settings::for_new_cluster().check().0, []);
+}
