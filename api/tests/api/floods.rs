@@ -13,7 +13,7 @@ use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::JoinSet;
 
 use crate::images::png;
-use crate::site::Site;
+use crate::site::{Site, poll_pause};
 
 /// Fewer than one address may have by `admission.connections_ip`.
 const CONNECTIONS: usize = 32;
@@ -183,7 +183,7 @@ async fn a_node_that_is_short_of_connections_sends_pollers_away_for_longer_and_l
         // Until the node has seen the end of a connection that it closed.
         let open = async || site.metric("connections").await;
         while open().await > kept.len() as u64 + 1 {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     }
     assert!((17..=18).contains(&kept.len()), "{}", kept.len());

@@ -10,7 +10,7 @@ use firstcome_secrets::keys::{Keys, MasterKey};
 use firstcome_services::application::Shop;
 use serde_json::{Value, json};
 
-use crate::site::Site;
+use crate::site::{Site, poll_pause};
 
 pub(crate) const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 pub(crate) const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
@@ -44,7 +44,7 @@ pub(crate) async fn known(site: &Site, count: usize) -> Value {
             if seen["versions"].as_array().unwrap().len() == count {
                 return seen;
             }
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     });
     known.await.expect("the versions are reported")
@@ -160,7 +160,7 @@ async fn a_mail_that_this_node_cannot_open_is_tried_again_later() {
             if waiting["data"][0]["attempts"].as_u64() > Some(0) {
                 return waiting["data"][0].clone();
             }
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     });
     assert_eq!(tried.await.expect("it is tried")["last_code"], "key_missing");

@@ -6,6 +6,9 @@ use std::time::Duration;
 
 use firstcome_api::{ApiOptions, Rate, RateLimits};
 use serde_json::json;
+use tracing_subscriber::filter::LevelFilter;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::reload;
 
 use crate::buying::path;
 use crate::site::{Ask, Site};
@@ -227,10 +230,9 @@ impl Write for Log {
 async fn no_secret_appears_in_output() {
     let log = Log::default();
     let writer = log.clone();
-    let subscriber = tracing_subscriber::fmt()
-        .with_max_level(tracing::Level::TRACE)
-        .with_writer(move || writer.clone())
-        .finish();
+    let (filter, level) = reload::Layer::new(LevelFilter::TRACE);
+    let output = tracing_subscriber::fmt::layer().with_writer(move || writer.clone());
+    let subscriber = tracing_subscriber::registry().with(filter).with(output);
     tracing::subscriber::set_global_default(subscriber).unwrap();
     let site = Site::start().await;
     let price = json!({ "amount": 100, "currency": "KRW" });
@@ -263,6 +265,8 @@ async fn no_secret_appears_in_output() {
     let refresh = json!({ "refresh_token": "rft_canary" });
     let ask = site.post("/v1/auth/refresh").json(&refresh);
     ask.send().await.is_problem(401, "token_invalid");
+    // The subscriber is global, and would otherwise record every later test of this program.
+    level.reload(LevelFilter::OFF).unwrap();
     let text = String::from_utf8_lossy(&log.0.lock().unwrap()).into_owned();
     let has = |line: &str| ["answered", "/v1/orders", trace].iter().all(|part| line.contains(part));
     assert!(text.lines().any(has), "{text}");

@@ -9,7 +9,7 @@ use firstcome_secrets::keys::MasterKey;
 use firstcome_services::application::Shop;
 use serde_json::json;
 
-use crate::site::Site;
+use crate::site::{Site, poll_pause};
 
 fn free_address() -> String {
     TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
@@ -51,7 +51,7 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
     // The first failure may have to wait for the timeout of an in-flight commit.
     let lost = tokio::time::timeout(Duration::from_secs(30), async {
         while site.node.linearize().await.is_ok() {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     });
     lost.await.expect("the majority is gone");

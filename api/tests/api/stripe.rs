@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::buying::path;
 use crate::provider::stripe::{Stripe, WEBHOOK_SECRET, signature};
 use crate::provider::{Fault, Operation, Provider};
-use crate::site::{Reply, Site};
+use crate::site::{Reply, Site, poll_pause};
 use crate::toss::LEVELS;
 
 /// A shop whose customers pay with Stripe.
@@ -50,7 +50,7 @@ async fn cancel(site: &Site, order: &Value) {
 async fn until(stripe: &Provider<Stripe>, is_done: impl Fn(&Stripe) -> bool) {
     let wait = async {
         while !stripe.books(|books| is_done(books)) {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     };
     let waited = tokio::time::timeout(std::time::Duration::from_secs(20), wait).await;
@@ -197,7 +197,7 @@ async fn callbacks_of_stripe_are_signed() {
         stripe.release(Operation::Look);
         let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
         while effects().await.is(200)["data"] != json!([]) {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
         assert!((1..=2).contains(&stripe.seen(Operation::Look).len()));
     }

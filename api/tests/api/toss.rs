@@ -11,7 +11,7 @@ use crate::buying::path;
 use crate::clock::{advance, hurry};
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
-use crate::site::{Reply, Site};
+use crate::site::{Reply, Site, poll_pause};
 
 /// The rules differ between them, and the adapters serve both.
 pub(crate) const LEVELS: [Level; 2] = [Level::FIRST, Level::SECOND];
@@ -74,7 +74,7 @@ pub(crate) async fn becomes(site: &Site, payment: &Value, status: &str) -> Value
             if shown["status"] == status {
                 return shown;
             }
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     };
     let waited = tokio::time::timeout(std::time::Duration::from_secs(20), wait).await;
@@ -296,14 +296,14 @@ async fn callbacks_of_toss_are_hints() {
         site.post("/v1/webhooks/toss").json(&json!([])).send().await.is(200);
         let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
         while effects().await.is(200)["data"] != json!([]) {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
         assert_eq!(read(&site, &payment).await["status"], "pending");
         // About money that the order does not know of, Toss is asked.
         pay(&site, &toss, &payment, "a").await.is(200);
         call_back(order_id).await.is(200);
         while toss.seen(Operation::Look).is_empty() {
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
         assert_eq!(read(&site, &payment).await["captures"].as_array().unwrap().len(), 1);
     }
@@ -318,7 +318,7 @@ async fn money_that_arrives_late_goes_back() {
         toss.hold(Operation::Confirm);
         let started = async {
             while toss.running() == 0 {
-                tokio::task::yield_now().await;
+                poll_pause().await;
             }
         };
         tokio::select! {

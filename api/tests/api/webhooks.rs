@@ -20,7 +20,7 @@ use sha2::Sha256;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::site::{Reply, Site, written};
+use crate::site::{Reply, Site, poll_pause, written};
 
 const HOOKS: &str = "/v1/admin/webhooks";
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -294,7 +294,7 @@ async fn an_event_that_was_sent_and_not_recorded_comes_again_with_the_same_id() 
         let started = tokio::time::timeout(Duration::from_secs(20), async {
             loop {
                 match Node::start(node.clone(), Shop).await {
-                    Err(StartError::Storage(Error::InUse { .. })) => tokio::task::yield_now().await,
+                    Err(StartError::Storage(Error::InUse { .. })) => poll_pause().await,
                     started => return started,
                 }
             }

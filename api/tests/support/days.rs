@@ -5,7 +5,7 @@ use std::time::Duration;
 use firstcome_domain::reconciliation::Reconciliation;
 use serde_json::{Value, json};
 
-use crate::site::{Ask, Site};
+use crate::site::{Ask, Site, poll_pause};
 
 pub(crate) const LIST: &str = "/v1/admin/reconciliations";
 
@@ -45,7 +45,7 @@ pub(crate) async fn report(site: &Site, day: u32) -> Value {
             if !all.is_empty() && all.iter().all(is_done) {
                 return all[0]["report"].clone();
             }
-            tokio::task::yield_now().await;
+            poll_pause().await;
         }
     };
     tokio::time::timeout(Duration::from_mins(2), wait).await.expect("there is a report")

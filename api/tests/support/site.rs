@@ -289,7 +289,7 @@ impl Site {
     pub(crate) async fn led(&self) {
         let led = tokio::time::timeout(Duration::from_secs(20), async {
             while self.node.linearize().await.is_err() || !self.has_keyring() {
-                tokio::task::yield_now().await;
+                poll_pause().await;
             }
         });
         led.await.expect("a leader is elected");
@@ -450,4 +450,9 @@ pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
 /// The path of an object in a list, and what follows it.
 pub(crate) fn path(object: &Value, list: &str, rest: &str) -> String {
     format!("{list}/{}{rest}", object["id"].as_str().unwrap())
+}
+
+/// Sleeps between two checks of a condition, so that a waiting test leaves the CPU to the others.
+pub(crate) async fn poll_pause() {
+    tokio::time::sleep(Duration::from_millis(5)).await;
 }

@@ -49,6 +49,11 @@ fn source(folders: &[&str], is_meant: impl Fn(&str) -> bool) -> String {
     files.map(|file| fs::read_to_string(file).expect("the file is UTF-8")).collect()
 }
 
+/// Returns every text between two double quotes in `code`, which includes all its string literals.
+fn quoted(code: &str) -> BTreeSet<String> {
+    code.split('"').map(str::to_owned).collect()
+}
+
 /// The source of every crate that shows texts.
 fn code() -> String {
     source(&["../web/src", "../../api/src", "../services/src"], |_| true)
@@ -62,10 +67,11 @@ fn for_buyers() -> impl Fn(&str) -> bool {
         ["/console/", "/setup.rs", "/provider_limit.rs"].iter().any(|it| path.contains(it))
     };
     let code = source(&["../web/src", "../services/src/mail"], |path| !is_for_staff(path));
+    let literals = quoted(&code);
     move |id| {
         let has = |prefixes: &[&str]| prefixes.iter().any(|it| id.starts_with(it));
         has(&["country-name-", "format-", "word-decline-", "word-fate-", "word-act-"])
-            || (code.contains(&format!("\"{id}\""))
+            || (literals.contains(id)
                 && !has(&["console-", "checklist-", "layout-console", "field-", "refusal-"]))
     }
 }
@@ -100,7 +106,8 @@ fn code_and_catalogue_name_the_same_texts() {
     assert!(missing.is_empty(), "English lacks {missing:?}");
 
     let is_computed = |id: &str| COMPUTED.iter().any(|prefix| id.starts_with(prefix));
-    let is_used = |id: &str| is_computed(id) || code.contains(&format!("\"{id}\""));
+    let literals = quoted(&code);
+    let is_used = |id: &str| is_computed(id) || literals.contains(id);
     let unused: Vec<_> = english.keys().filter(|id| !is_used(id)).collect();
     assert!(unused.is_empty(), "nothing uses {unused:?}");
 }

@@ -12,7 +12,7 @@ use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use crate::buying::path;
-use crate::site::{Reply, Site};
+use crate::site::{Reply, Site, poll_pause};
 
 /// Chooses how customer `number` pays for an order.
 async fn choose(site: &Site, number: u128, order: &Value, token: &str) -> Reply {
@@ -162,7 +162,7 @@ async fn forged_callback_only_looks_up() {
     call_back("acme", json!({ "payment_id": payment["id"] })).await.is_problem(404, "not_found");
     let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
     while effects().await.is(200)["data"] != json!([]) {
-        tokio::task::yield_now().await;
+        poll_pause().await;
     }
     let shown = read(&site, 1, &order).await;
     assert_eq!(

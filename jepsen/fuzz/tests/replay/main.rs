@@ -67,13 +67,17 @@ fn every_command_and_every_table_has_a_seed() {
 /// What no seed says: nothing at all, and bytes of every value.
 #[test]
 fn every_target_takes_nothing_and_anything() {
-    for (_, target) in TARGETS {
-        target(&[]);
-        for byte in 0..=u8::MAX {
-            target(&[byte]);
-            target(&[byte; 40]);
+    std::thread::scope(|scope| {
+        for (_, target) in TARGETS {
+            scope.spawn(move || {
+                target(&[]);
+                for byte in 0..=u8::MAX {
+                    target(&[byte]);
+                    target(&[byte; 40]);
+                }
+            });
         }
-    }
+    });
 }
 
 #[test]
