@@ -66,10 +66,7 @@ async function startBuyers(world, product) {
     while (!isStopped) {
       if (Date.now() - loggedInAt > 120_000) [token, loggedInAt] = [await login(), Date.now()];
       const headers = { authorization: `Bearer ${token}`, "idempotency-key": randomUUID() };
-      const order = () => askAny(world, OLD, "/v1/orders", { headers, body: { lines: [{ product_id: product, quantity: 1 }] } }).catch((error) => ({ body: `${error}` }));
-      let reply = await order();
-      // Release 0.4.0 refuses a session for the moment in which leadership is handed over, and asks for a retry.
-      if (!world.isUpgraded && reply.body.includes("stale_node")) reply = await pause(1000).then(order);
+      const reply = await askAny(world, OLD, "/v1/orders", { headers, body: { lines: [{ product_id: product, quantity: 1 }] } }).catch((error) => ({ body: `${error}` }));
       if (reply.status === 201) placed++;
       else failures.push(`${new Date().toISOString()} ${reply.status} ${reply.body}`);
       await pause(250);
@@ -150,23 +147,22 @@ async function previousReleaseSetsUp(world) {
 
 async function refusedUpgradesChangeNothing({ hosts: [first, , third] }) {
   const unit = await first.run(`cat ${UNIT}`);
-  await first.refuses("/root/new/firstcome name list", /runs an earlier release/);
   await third.run("systemctl stop firstcome@n3");
   await first.refuses(`${UPGRADE} --yes`, /cannot spare n1 now, so nothing was changed: n3 does not answer/);
   await third.run("systemctl start firstcome@n3");
 
-  await first.run("cp /var/lib/dpkg/info/sed.list /root; echo /root/build/firstcome >>/var/lib/dpkg/info/sed.list");
+  await first.run("cp /var/lib/dpkg/info/sed.list /root; echo /usr/local/bin/firstcome >>/var/lib/dpkg/info/sed.list");
   await first.refuses(UPGRADE, /belongs to a package, so nothing was changed/);
   await first.run("cp /root/sed.list /var/lib/dpkg/info");
-  await first.refuses("ls /usr/local/bin/firstcome", /No such file/);
+  await first.run("cmp /root/build/firstcome /usr/local/bin/firstcome");
   assert.equal(await first.run(`cat ${UNIT}`), unit);
 }
 
 async function failedStartIsRolledBack(world) {
   const [first] = world.hosts;
   const [unit, version] = [await first.run(`cat ${UNIT}`), await first.run("/root/build/firstcome --version")];
-  // Makes every start of the new unit fail, and no start of the old one.
-  const dropIn = `[Service]\nExecStartPre=/bin/sh -c '! grep -q ^ExecStart=/usr/local ${UNIT} || { echo no such luck; exit 70; }'\n`;
+  // Makes every start of the new program fail, and no start of the old one.
+  const dropIn = `[Service]\nExecStartPre=/bin/sh -c '/usr/local/bin/firstcome --version | grep -qF "${version}" || { echo no such luck; exit 70; }'\n`;
   await first.run(`mkdir ${UNIT}.d; cat >${UNIT}.d/fail.conf`, dropIn);
   await first.refuses(UPGRADE, /has stopped on n1. The earlier program and unit are back, and the node is ready.*no such luck/s);
   await first.run(`rm -r ${UNIT}.d`);
@@ -177,13 +173,13 @@ async function failedStartIsRolledBack(world) {
 async function oneCommandOnEachHostUpgrades(world) {
   const [first, second, third] = world.hosts;
   assert.match(await first.run(UPGRADE), /n1 now runs .* Next, run this command on n2, and then on n3/);
-  await first.refuses("firstcome name list", /run `firstcome upgrade finalize`/);
   // Given the command at the same moment, the hosts take turns, or the later one refuses.
   const both = await Promise.all([second.try(UPGRADE), third.try(UPGRADE)]);
   for (const { code, out } of both) assert(code === 0 || /cannot spare/.test(out), out);
   await second.run(UPGRADE);
-  assert.match(await third.run(UPGRADE), /run `sudo firstcome upgrade finalize`/);
-  world.isUpgraded = true;
+  const advice = await third.run(UPGRADE);
+  const { feature_level: level, feature_level_max: newest } = JSON.parse(await third.read("firstcome upgrade status --json"));
+  assert.match(advice, level < newest ? /run `sudo firstcome upgrade finalize`/ : /nothing to finalize/);
   assert.match(await third.run(UPGRADE), /n3 already runs/);
   for (const host of world.hosts) {
     await host.run("rm -r /root/build /root/new");

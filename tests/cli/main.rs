@@ -37,6 +37,7 @@ mod member_retries;
 mod monitoring;
 mod node;
 mod odd_arguments;
+mod older_node;
 mod order_archive;
 mod orders;
 mod other_shop;
