@@ -26,7 +26,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
 
-pub use crate::version::VERSION;
+pub use crate::version::Build;
 
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
@@ -39,7 +39,8 @@ pub fn command_line() -> clap::Command {
 }
 
 /// Runs the command that the command line names.
-pub fn main() -> ExitCode {
+pub fn main(build: Build) -> ExitCode {
+    build.make_current();
     crash::exit_on_panic();
     let mut commands = command_line();
     let parsed = commands.try_get_matches_from_mut(std::env::args_os()).and_then(|matches| {

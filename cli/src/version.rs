@@ -1,23 +1,28 @@
-//! The version string: release, commit and build profile.
+//! The version and the commit of the running program.
 
-/// The release, as a literal.
-#[cfg(not(feature = "next"))]
-macro_rules! release {
-    () => {
-        env!("CARGO_PKG_VERSION")
-    };
-}
-#[cfg(feature = "next")]
-macro_rules! release {
-    () => {
-        concat!(env!("CARGO_PKG_VERSION"), "-next")
-    };
+use std::sync::OnceLock;
+
+static CURRENT: OnceLock<Build> = OnceLock::new();
+
+/// What the program was built from. The root package passes it to [`crate::main`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Build {
+    /// The text for `--version` and the first log line, for example `0.1.0 (3f2a9c41d0, release)`.
+    pub version: &'static str,
+    /// The abbreviated commit hash, or `unknown`.
+    pub commit: &'static str,
+    /// The time of that commit, in seconds since 1970.
+    pub commit_time_seconds: i64,
 }
 
-/// Version for `--version` and the first log line, for example `0.1.0 (3f2a9c41d0, release)`.
-/// A fault build adds `+fault`.
-pub const VERSION: &str = if firstcome_fault::IS_FAULT_BUILD {
-    concat!(release!(), "+fault (", env!("FIRSTCOME_COMMIT"), ", ", env!("FIRSTCOME_PROFILE"), ")")
-} else {
-    concat!(release!(), " (", env!("FIRSTCOME_COMMIT"), ", ", env!("FIRSTCOME_PROFILE"), ")")
-};
+impl Build {
+    /// Records this as the build of the running program. Only the first call has an effect.
+    pub(crate) fn make_current(self) {
+        CURRENT.get_or_init(|| self);
+    }
+
+    /// Returns the build of the running program. It is empty in tests that do not call `main`.
+    pub(crate) fn current() -> Self {
+        CURRENT.get().copied().unwrap_or_default()
+    }
+}

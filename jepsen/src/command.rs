@@ -118,8 +118,8 @@ struct Prove {
     /// Directory for these runs.
     #[arg(long, default_value = "jepsen/store/prove")]
     store: PathBuf,
-    /// Target directory of the fault build of the tests.
-    #[arg(long, default_value = "target/fault")]
+    /// Target directory of the test programs.
+    #[arg(long, default_value = "target")]
     target_dir: PathBuf,
     /// File for the table, as JSON.
     #[arg(long, default_value = "jepsen/store/prove.json")]

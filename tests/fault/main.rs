@@ -1,4 +1,4 @@
-//! A fault build from outside: `cargo test -p firstcome --features fault --test fault`.
+//! A fault build from outside: `cargo test --workspace --features debug-fault --test fault`.
 
 mod draw;
 #[path = "../support/mod.rs"]
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::support::markers::{MARKERS, text_of};
+use crate::support::markers::{MARKERS, search_in};
 use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 
 /// How long a node may take to come up.
@@ -22,9 +22,9 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 #[test]
 fn a_fault_binary_says_so_and_holds_every_marker() {
-    let text = text_of(env!("CARGO_BIN_EXE_firstcome"));
+    let contains = search_in(env!("CARGO_BIN_EXE_firstcome"));
     for marker in MARKERS {
-        assert!(text.contains(marker), "{marker:?} would be looked for in vain");
+        assert!(contains(marker), "{marker:?} would be looked for in vain");
     }
     let here = tempfile::tempdir().expect("a directory");
     let version = stdout(&run(here.path(), &["--version"]));

@@ -1,4 +1,4 @@
-//! No manifest turns on the fault build by accident.
+//! No manifest turns on the fault build, or turns off tests, by accident.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +9,11 @@ use crate::files::{files, read};
 #[test]
 fn only_the_feature_of_the_root_package_makes_a_fault_build() {
     let allowed = [
-        ("Cargo.toml", "fault = [\"firstcome-fault/armed\", \"firstcome-storage/volatile\"]"),
-        ("Cargo.toml", "required-features = [\"fault\"]"),
+        ("Cargo.toml", "fault = [\"debug-fault\", \"firstcome-fault/armed\"]"),
+        ("Cargo.toml", "debug-fault = []"),
+        ("Cargo.toml", "required-features = [\"debug-fault\"]"),
         ("Cargo.toml", "name = \"fault\""),
-        ("crates/fault/Cargo.toml", "armed = [\"dep:serde_json\"]"),
-        ("storage/Cargo.toml", "volatile = []"),
+        ("crates/fault/Cargo.toml", "armed = []"),
         // A workspace of its own, which no release is built from.
         (
             "jepsen/sim/Cargo.toml",
@@ -42,8 +42,39 @@ fn turns_faults_on(line: &str) -> bool {
     let is_path = |before: &str| before.trim_end().ends_with("path =");
     let mut quoted = parts.chunks(2).filter(|pair| pair.len() == 2 && !is_path(pair[0]));
     let key = line.split('=').next().unwrap_or_default().trim();
-    let names = ["armed", "fault", "volatile"];
+    let names = ["armed", "fault", "debug-fault"];
     let is_feature = |text: &str| names.contains(&text.rsplit('/').next().unwrap_or(text));
     let is_member = key == "members";
     names.contains(&key) || (!is_member && quoted.any(|pair| is_feature(pair[1])))
+}
+
+/// Cargo silently skips the unit tests of a library with `test = false`, unless a test program
+/// includes their file by its path.
+#[test]
+fn no_unit_test_is_in_a_library_whose_tests_are_off() {
+    let mut checked = 0;
+    for manifest in files("", &["Cargo.toml"]) {
+        let text = read(&manifest);
+        let section = text.lines().skip_while(|line| *line != "[lib]").skip(1);
+        if !section.take_while(|line| !line.starts_with('[')).any(|line| line == "test = false") {
+            continue;
+        }
+        checked += 1;
+        let folder = manifest.parent().expect("a folder");
+        let all = files(&folder.to_string_lossy(), &[".rs"]);
+        let (sources, tests): (Vec<_>, Vec<_>) =
+            all.iter().partition(|it| it.starts_with(folder.join("src")));
+        for source in sources {
+            let has_tests = ["#[test]", "#[tokio::test"].iter().any(|it| read(source).contains(it));
+            let path =
+                format!("../{}\"]", source.strip_prefix(folder).expect("a prefix").display());
+            let is_included = || tests.iter().any(|it| read(it).contains(&path));
+            assert!(
+                !has_tests || is_included(),
+                "the tests in {} never run: move them to tests/",
+                source.display()
+            );
+        }
+    }
+    assert!(checked >= 2, "no such library was found");
 }

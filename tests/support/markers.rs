@@ -12,7 +12,8 @@ pub(crate) const MARKERS: &[&str] = &[
     "drift_ppm",
 ];
 
-/// The text of a program; what is no text becomes replacement characters.
-pub(crate) fn text_of(program: &str) -> String {
-    String::from_utf8_lossy(&std::fs::read(program).expect("the program")).into_owned()
+/// Returns a predicate that tells whether the file of a program contains a text.
+pub(crate) fn search_in(program: &str) -> impl Fn(&str) -> bool {
+    let bytes = std::fs::read(program).expect("the program");
+    move |text| memchr::memmem::find(&bytes, text.as_bytes()).is_some()
 }

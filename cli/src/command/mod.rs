@@ -72,11 +72,11 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::Format;
 
-use crate::version::VERSION;
+use crate::version::Build;
 
 /// Sells limited stock first come, first served, and proves it.
 #[derive(Parser)]
-#[command(name = "firstcome", version = VERSION, propagate_version = true)]
+#[command(name = "firstcome", version = Build::current().version, propagate_version = true)]
 #[command(after_help = "\
 Examples:
   firstcome demo                      three nodes, 2000 buyers, 500 units, leader killed

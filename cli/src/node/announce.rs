@@ -9,7 +9,7 @@ use firstcome_config::settings::Settings;
 use firstcome_terminal::client::default_urls;
 use firstcome_terminal::output;
 
-use crate::version::VERSION;
+use crate::version::Build;
 
 /// Logs the version, addresses and changed settings, so that the log alone explains the node. Warns
 /// if this node's zone holds a majority of the nodes.
@@ -22,7 +22,7 @@ pub(super) fn announce(
     let settings = &config.settings;
     let peer = peer.map_or_else(|| "none".to_owned(), |address| address.to_string());
     tracing::info!(
-        version = VERSION,
+        version = Build::current().version,
         cluster = settings.cluster_name(),
         api = %api,
         peer,

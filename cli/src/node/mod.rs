@@ -220,7 +220,7 @@ fn open_side_ports(
 /// Fails if the data directory is new and the clock is over a day before this program's commit
 /// time. A freshly booted machine's clock may not be set yet, and sales would open and end by it.
 fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
-    let built_ms = env!("FIRSTCOME_COMMIT_TIME").parse::<i64>().unwrap_or_default() * 1000;
+    let built_ms = crate::Build::current().commit_time_seconds * 1000;
     let now_ms = rfc3339::now_ms() + launch.clock_offset_ms;
     if now_ms + CLOCK_SLACK_MS >= built_ms || !DataDir::is_vacant(data_dir)? {
         return Ok(());

@@ -55,7 +55,7 @@ fn development_settings(config: &Config, launch: Launch) -> Vec<String> {
         (launch.bench_routes, "--bench-routes adds routes without rules: remove it"),
         (launch.test_clock, "--test-clock lets admins move the time: remove it"),
         (launch.clock_offset_ms != 0, "--clock-offset-ms makes the clock wrong: remove it"),
-        (firstcome_fault::IS_FAULT_BUILD, "this build breaks on demand: use a release build"),
+        (firstcome_fault::is_installed(), "this build breaks on demand: use a release build"),
     ] {
         if is_set {
             found.push(line.to_owned());

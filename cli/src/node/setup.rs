@@ -64,7 +64,7 @@ fn with_causes(error: impl Into<anyhow::Error>) -> String {
 pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) -> ApiOptions {
     let settings = &config.settings;
     ApiOptions {
-        commit: env!("FIRSTCOME_COMMIT"),
+        commit: crate::Build::current().commit,
         settings: config.changed().map(|it| format!("{} = {}", it.key, it.value)).collect(),
         slow_request: settings.slow_request(),
         issuers: Arc::clone(&services.issuers),

@@ -1,41 +1,27 @@
 //! Fault injection inside a node: seeded bugs, failpoints, clock skew and disk errors.
 //!
 //! The product's crates call this one to learn whether a bug is armed, whether to stop at a
-//! failpoint, how far the clock is off, and whether a disk call fails. In a plain build every call
-//! is a no-op that the compiler removes: no state, no thread, no socket, no text. A fault build
-//! (feature `armed`, turned on by `cargo build --features fault` of the root package, and by the
-//! simulation) keeps the settings in this process, changes them over a Unix socket, and starts with
-//! the bugs that `FIRSTCOME_FAULT_BUG` names. This crate is below all others, so that each can call
-//! it. `README.md` beside it documents the requests.
+//! failpoint, how far the clock is off, and whether a disk call fails. In a plain build these
+//! [`hooks`] do nothing. A fault build keeps the settings in this process, changes them over a Unix
+//! socket, and starts with the bugs that `FIRSTCOME_FAULT_BUG` names. This crate is below all
+//! others, so that each can call it. `README.md` beside it documents the requests.
 
-#[cfg(feature = "armed")]
 mod armed;
-#[cfg(not(feature = "armed"))]
-mod plain;
+mod hooks;
 
-#[cfg(feature = "armed")]
-pub use armed::clock_from;
-#[cfg(feature = "armed")]
-pub use armed::{
-    armed, clock_offset_ms, disk_call, listen, on_trigger, reach, seed, shuffle, start, wall_ms,
-};
-#[cfg(not(feature = "armed"))]
-pub use plain::{
-    armed, clock_offset_ms, disk_call, listen, on_trigger, reach, seed, shuffle, start, wall_ms,
+pub use armed::{clock_from, disk_call, seed, shuffle};
+pub use hooks::{
+    armed, clock_offset_ms, install, install_for_prove, is_installed, listen, on_trigger, reach,
+    start, wall_ms,
 };
 
-/// Whether this build can be broken on demand.
-pub const IS_FAULT_BUILD: bool = cfg!(feature = "armed");
-
-/// An enum whose variants have names in a fault build, and are only numbers in a plain one.
+/// Declares an enum whose variants have names, for the environment and the control socket.
 macro_rules! named {
     ($(#[$about:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $text:literal,)* }) => {
         $(#[$about])*
-        #[derive(Clone, Copy, PartialEq, Eq)]
-        #[cfg_attr(feature = "armed", derive(Debug, PartialOrd, Ord))]
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
         pub enum $name { $($(#[$doc])* $variant,)* }
 
-        #[cfg(feature = "armed")]
         impl $name {
             /// Every one, with its name.
             pub const ALL: &'static [(&'static str, Self)] = &[$(($text, Self::$variant),)*];

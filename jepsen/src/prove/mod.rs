@@ -3,7 +3,7 @@
 //! A test that has never failed shows nothing. So each seeded bug of the product is armed, one at a
 //! time, and the test or checker that [`table::ROWS`] names must fail by its own assertion. A
 //! crash, an abort or a timeout does not count, and neither does a test that fails without the bug.
-//! One fault build serves all rows, and inputs are fixed, so a verdict can be repeated.
+//! The ordinary test programs serve all rows of tests, and inputs are fixed, so a verdict can be repeated.
 
 mod canary;
 mod live;
@@ -39,7 +39,7 @@ const PROPERTY_SEED: &str = "1";
 pub struct Options {
     /// The repository.
     pub top: PathBuf,
-    /// Target directory of the fault build.
+    /// Target directory of the test programs.
     pub target_dir: PathBuf,
     /// File for the table, as JSON.
     pub out: PathBuf,
@@ -177,10 +177,10 @@ fn build(options: &Options) -> anyhow::Result<Binaries> {
         "--test",
         "storage",
     ]);
-    command.args(["--features", "firstcome/fault", "--target-dir"]).arg(&options.target_dir);
+    command.arg("--target-dir").arg(&options.target_dir);
     command.current_dir(&options.top).stdin(Stdio::null()).stderr(Stdio::inherit());
     let built = command.output().context("cannot start cargo")?;
-    ensure!(built.status.success(), "the fault build failed: {}", built.status);
+    ensure!(built.status.success(), "building the tests failed: {}", built.status);
     let binaries = binaries(&String::from_utf8_lossy(&built.stdout));
     ensure!(!binaries.is_empty(), "cargo named no test binary");
     Ok(binaries)

@@ -242,7 +242,7 @@ impl Node {
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
         // A simulation has many nodes in one process, and asks them itself.
-        if firstcome_fault::IS_FAULT_BUILD && !cfg!(simulation) {
+        if firstcome_fault::is_installed() && !cfg!(simulation) {
             node.register_fault_triggers();
         }
         let core = &node.core;

@@ -79,6 +79,7 @@ fn pass(builder: OnDisk) {
 
 #[test]
 fn openraft_storage_suite_passes_on_real_files() {
+    firstcome_fault::install_for_prove();
     pass(OnDisk::real());
 }
 

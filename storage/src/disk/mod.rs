@@ -13,30 +13,30 @@
 mod real;
 #[cfg(test)]
 pub mod sim;
-#[cfg(feature = "volatile")]
-pub mod volatile;
+mod volatile;
 
 use std::ffi::OsString;
 use std::fmt::Debug;
 use std::io;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 pub use real::RealDisk;
+pub use volatile::VolatileDisk;
 
-/// Returns the machine's real file system.
-#[cfg(not(feature = "volatile"))]
+/// The disk that has replaced the real file system in this process, if any.
+static REPLACEMENT: OnceLock<Arc<dyn Disk>> = OnceLock::new();
+
+/// Returns the machine's file system.
 pub fn system() -> Arc<dyn Disk> {
-    Arc::new(RealDisk)
+    REPLACEMENT.get().cloned().unwrap_or_else(|| Arc::new(RealDisk))
 }
 
-/// Returns the disk of a fault build, which loses unsynced writes when the process dies. There is
-/// one per process, because it keeps directory changes in memory.
-#[cfg(feature = "volatile")]
-pub fn system() -> Arc<dyn Disk> {
-    static DISK: std::sync::OnceLock<volatile::VolatileDisk> = std::sync::OnceLock::new();
-    let make = || volatile::VolatileDisk::new(Arc::new(RealDisk), firstcome_fault::seed());
-    Arc::new(DISK.get_or_init(make).clone())
+/// Makes [`system`] return a disk that loses unsynced writes when the process dies. Only a fault
+/// build calls this, before it opens any file.
+pub fn make_system_volatile() {
+    REPLACEMENT
+        .get_or_init(|| Arc::new(VolatileDisk::new(Arc::new(RealDisk), firstcome_fault::seed())));
 }
 
 /// Held while a directory is in use; dropping it releases the lock.

@@ -178,6 +178,7 @@ fn a_checkpoint_and_a_restart_change_no_row() {
 
 #[test]
 fn replay_after_a_restart_reaches_the_same_hash() {
+    firstcome_fault::install_for_prove();
     let mut stream = Stream::new(5);
     let mut all: Vec<_> = (0..200).map(|_| stream.entry()).collect();
     // Ten holds end in one log entry, which must handle them in the same order again.

@@ -306,6 +306,7 @@ fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
 
 #[test]
 fn crash_leaves_all_or_nothing() {
+    firstcome_fault::install_for_prove();
     let run = Run::new();
     run.perform().unwrap();
     let mut point = run.disk.crash_points();
@@ -396,6 +397,7 @@ fn crash_again_while_opening() {
 /// takes nothing more, and whatever was acknowledged before is there.
 #[test]
 fn a_failing_call_is_an_error_never_an_acknowledgement() {
+    firstcome_fault::install_for_prove();
     let run = Run::new();
     run.perform().unwrap();
     assert!(*run.had_indexes.lock());
@@ -437,6 +439,7 @@ fn a_failing_call_is_an_error_never_an_acknowledgement() {
 /// did not wait would leave a state ahead of its log.
 #[test]
 fn checkpoint_never_runs_ahead_of_the_log() {
+    firstcome_fault::install_for_prove();
     let run = Run::new();
     let disk = run.disk.clone();
     let dir = DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap();

@@ -69,6 +69,7 @@ fn an_installed_snapshot_is_the_sender_to_the_last_row() {
 /// decide a repeated request a second time, and no hash would tell before that.
 #[test]
 fn a_used_key_is_known_after_a_snapshot() {
+    firstcome_fault::install_for_prove();
     let mut stream = Stream::new(3);
     let sender = Store::new();
     for _ in 0..400 {

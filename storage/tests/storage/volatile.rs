@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use firstcome_domain::Revision;
 use firstcome_sim_disk::SimDisk;
-use firstcome_sim_disk::VolatileDisk;
+use firstcome_storage::disk::VolatileDisk;
 use firstcome_storage::disk::{Disk, DiskFile, RealDisk};
 use firstcome_storage::state::StateHash;
 use firstcome_storage::{DataDir, Error, Log, State};

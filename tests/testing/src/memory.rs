@@ -71,6 +71,7 @@ pub fn decode(bytes: &OutcomeBytes) -> Outcome {
 impl Memory {
     /// A state without rows.
     pub fn new() -> Self {
+        firstcome_fault::install_for_prove();
         Self::default()
     }
 

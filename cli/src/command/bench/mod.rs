@@ -153,7 +153,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     }
     let small = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let plan = Plan {
-        version: crate::version::VERSION,
+        version: crate::Build::current().version,
         urls: args.url,
         nodes: small(args.nodes),
         tls: args.tls,

@@ -19,7 +19,7 @@ static SOURCE: Mutex<Option<fn() -> i64>> = Mutex::new(None);
 
 /// Returns the injected clock error in milliseconds, including its drift so far, or 0 if none is
 /// set.
-pub fn clock_offset_ms() -> i64 {
+pub(crate) fn clock_offset_ms() -> i64 {
     let Some(wrong) = *locked(&CLOCK) else { return 0 };
     let elapsed_ms = i64::try_from(wrong.since.elapsed().as_millis()).unwrap_or(i64::MAX);
     let drifted = elapsed_ms.saturating_mul(wrong.drift_ppm) / 1_000_000;
@@ -28,7 +28,7 @@ pub fn clock_offset_ms() -> i64 {
 
 /// Returns the wall clock in milliseconds since 1970, including any injected error. Deliberate bugs
 /// use it to read a clock where they must not.
-pub fn wall_ms() -> i64 {
+pub(crate) fn wall_ms() -> i64 {
     let source = *locked(&SOURCE);
     if let Some(source) = source {
         return source().saturating_add(clock_offset_ms());

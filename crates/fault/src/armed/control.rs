@@ -20,21 +20,21 @@ const SOCKET_VARIABLE: &str = "FIRSTCOME_FAULT_SOCKET";
 /// Longer requests are cut off: none of ours comes near.
 const REQUEST_BYTES_MAX: u64 = 4096;
 
-type Hook = Box<dyn Fn() -> Result<(), String> + Send>;
+pub(crate) type TriggerHandler = Box<dyn Fn() -> Result<(), String> + Send>;
 
 /// What a trigger does; the node says so when it starts.
-static HOOKS: Mutex<Vec<(Trigger, Hook)>> = Mutex::new(Vec::new());
+static HOOKS: Mutex<Vec<(Trigger, TriggerHandler)>> = Mutex::new(Vec::new());
 
 /// Registers the hook that runs when a test fires `trigger`, replacing any earlier one.
-pub fn on_trigger(trigger: Trigger, hook: impl Fn() -> Result<(), String> + Send + 'static) {
+pub(crate) fn on_trigger(trigger: Trigger, hook: TriggerHandler) {
     let mut hooks = locked(&HOOKS);
     hooks.retain(|(known, _)| *known != trigger);
-    hooks.push((trigger, Box::new(hook)));
+    hooks.push((trigger, hook));
 }
 
 /// Opens the fault control socket, and serves it on a background thread. Fails if the environment
 /// names no socket, which keeps a fault build from serving by accident.
-pub fn listen() -> Result<(), String> {
+pub(crate) fn listen() -> Result<(), String> {
     let Some(path) = std::env::var_os(SOCKET_VARIABLE).map(PathBuf::from) else {
         return Err(format!(
             "this is a fault build, made to be broken by tests: set {SOCKET_VARIABLE}=PATH for \

@@ -1,4 +1,4 @@
-//! The hooks of a fault build.
+//! What the hooks do in a fault build.
 //!
 //! All state is of the process, not of a node: a fault build runs one node per process. What was
 //! asked for and did happen is counted, because a fault that never fired proves nothing.
@@ -15,13 +15,14 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::Bug;
 
-pub use clock::{clock_from, clock_offset_ms, wall_ms};
-pub use control::{listen, on_trigger};
+pub use clock::clock_from;
+pub(crate) use clock::{clock_offset_ms, wall_ms};
+pub(crate) use control::{TriggerHandler, listen, on_trigger};
 pub use disk::disk_call;
-pub use points::reach;
+pub(crate) use points::reach;
 
 /// Bugs to begin with, by name, with commas between.
-const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
+pub(crate) const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
 /// Where all randomness of the volatile disk comes from; 0 if absent.
 const SEED_VARIABLE: &str = "FIRSTCOME_FAULT_SEED";
 
@@ -31,7 +32,7 @@ static BUGS: OnceLock<AtomicU64> = OnceLock::new();
 static BUGS_FIRED: [AtomicU64; Bug::ALL.len()] = [const { AtomicU64::new(0) }; Bug::ALL.len()];
 
 /// Checks whether this deliberate bug is enabled, and if so counts it as fired.
-pub fn armed(bug: Bug) -> bool {
+pub(crate) fn armed(bug: Bug) -> bool {
     let is_armed = bugs().load(Ordering::Relaxed) & bit(bug) != 0;
     if is_armed && let Some(fired) = BUGS_FIRED.get(bug as usize) {
         fired.fetch_add(1, Ordering::Relaxed);
@@ -40,7 +41,7 @@ pub fn armed(bug: Bug) -> bool {
 }
 
 /// Validates the names of the bugs that the environment enables. `main` calls it first.
-pub fn start() -> Result<(), String> {
+pub(crate) fn start() -> Result<(), String> {
     named_bugs()?;
     Ok(())
 }

@@ -36,7 +36,7 @@ static POINTS: Mutex<Points> =
     Mutex::new(Points { plans: BTreeMap::new(), fired: BTreeMap::new() });
 
 /// Runs the action planned for this failpoint, a sleep or a panic. Does nothing if none is planned.
-pub fn reach(point: Point) {
+pub(crate) fn reach(point: Point) {
     if !PLANNED.load(Ordering::Relaxed) {
         return;
     }

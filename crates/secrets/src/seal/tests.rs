@@ -53,6 +53,7 @@ fn sealed_value_of_another_owner_fails() {
 
 #[test]
 fn a_users_key_opens_for_nobody_else() {
+    firstcome_fault::install_for_prove();
     let keys = keys();
     let key = DataKey::draw(&keys, ALICE).unwrap();
     let sealed = key.seal(AccountField::Email, b"kim@example.com").unwrap();
@@ -93,12 +94,13 @@ fn no_plain_personal_data_in_the_sealed_bytes() {
 #[test]
 fn the_whole_body_fits_a_sealed_value() {
     let with =
-        |letters: usize| json!(["x".repeat(letters % 200 + 1), "\u{1f3e0}".repeat(letters / 200)]);
+        |bytes: usize| json!(["x".repeat(bytes % 200), "\u{1f3e0}".repeat(bytes / 200 * 50)]);
     let size =
         |body: &Value| serde_json::to_vec(body).unwrap().len() + HEAD_BYTES + NONCE_BYTES + 16;
     let (alice, mut fits, mut too_long) = (alice(), 0, 0);
-    for letters in (0..200 * 600).step_by(7) {
-        let body = with(letters);
+    // Each size is tried once, up to well beyond the limit.
+    for bytes in 0..SEALED_BYTES_MAX + 600 {
+        let body = with(bytes);
         let sealed = alice.seal_address(&body);
         if size(&body) <= SEALED_BYTES_MAX {
             assert!(alice.open_address::<Value>(&sealed.unwrap()).unwrap() == body);

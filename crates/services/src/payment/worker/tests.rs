@@ -103,6 +103,7 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
 /// the call begins, so the provider is not asked.
 #[tokio::test]
 async fn deposed_runner_cannot_start() {
+    firstcome_fault::install_for_prove();
     let (_dir, runner) = confirmed("ok").await;
     let wanted = effect(&runner);
     let outdated = Effect { attempts: wanted.attempts + 1, ..(*wanted).clone() };
@@ -115,6 +116,7 @@ async fn deposed_runner_cannot_start() {
 /// A provider that is asked again gets the key that it knows, and gives its first answer.
 #[tokio::test]
 async fn effect_retry_keeps_provider_key() {
+    firstcome_fault::install_for_prove();
     let (_dir, runner) = confirmed("ok").await;
     handle(&runner, effect(&runner)).await;
     let paid = order(&runner);

@@ -1,5 +1,8 @@
 //! Sets the commit and build profile for `firstcome --version`.
+//!
+//! This belongs to the root package, so that a new commit compiles no library again.
 
+use std::env;
 use std::process::Command;
 
 /// Output of git, or nothing: the sources may come from an archive.
@@ -11,13 +14,17 @@ fn git(arguments: &[&str]) -> Option<String> {
 
 fn main() {
     let commit = git(&["rev-parse", "--short=10", "HEAD"]).unwrap_or_else(|| "unknown".to_owned());
-    let profile = std::env::var("PROFILE").unwrap_or_default();
-    println!("cargo:rustc-env=FIRSTCOME_COMMIT={commit}");
+    let profile = env::var("PROFILE").unwrap_or_default();
+    println!("cargo:rustc-env=BUILD_COMMIT={commit}");
     // Seconds since 1970. Without git: 2026-01-01.
     let time = git(&["log", "-1", "--format=%ct"]).unwrap_or_else(|| "1767225600".to_owned());
-    println!("cargo:rustc-env=FIRSTCOME_COMMIT_TIME={time}");
-    println!("cargo:rustc-env=FIRSTCOME_PROFILE={profile}");
-    println!("cargo:rerun-if-changed=build.rs");
+    println!("cargo:rustc-env=BUILD_COMMIT_TIME={time}");
+    let suffix = |feature, suffix| if env::var_os(feature).is_some() { suffix } else { "" };
+    let (next, fault) =
+        (suffix("CARGO_FEATURE_NEXT", "-next"), suffix("CARGO_FEATURE_DEBUG_FAULT", "+fault"));
+    let release = env!("CARGO_PKG_VERSION");
+    println!("cargo:rustc-env=BUILD_VERSION={release}{next}{fault} ({commit}, {profile})");
+    println!("cargo:rerun-if-changed=src/build.rs");
     if let Some(head) = git(&["rev-parse", "--path-format=absolute", "--git-path", "logs/HEAD"]) {
         println!("cargo:rerun-if-changed={head}");
     }
