@@ -104,7 +104,7 @@ fn commands() -> Vec<(String, Vec<String>)> {
             take(&page, line);
         }
     }
-    for name in ["cluster.toml", "justfile", ".ci/run"] {
+    for name in ["cluster.toml", "justfile", ".ci/steps.sh"] {
         for line in read(name).lines() {
             take(Path::new(name), line.trim_start_matches(['#', ' ']));
         }
