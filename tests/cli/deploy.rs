@@ -41,7 +41,10 @@ fn systemd_hears_that_a_node_is_ready_and_that_it_stops() {
     let next = |wanted: &str| {
         let mut message = [0; 4096];
         loop {
-            let length = socket.recv(&mut message).expect("a message");
+            let length = match socket.recv(&mut message) {
+                Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
+                result => result.expect("a message"),
+            };
             let text = String::from_utf8_lossy(&message[..length]).into_owned();
             if text.lines().any(|line| line == wanted) {
                 return text;

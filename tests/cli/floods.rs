@@ -25,6 +25,7 @@ fn trickle(address: &str, head: &str) -> (String, Duration) {
                 // An error shows in the next read.
                 drop(stream.write_all(b"x"));
             }
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
             Ok(0) | Err(_) => {
                 return (String::from_utf8_lossy(&said).into_owned(), start.elapsed());
             }

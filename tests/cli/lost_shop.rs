@@ -293,6 +293,10 @@ fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let host = Host::start(here, &written, &original);
     until("the clone stops serving", || (clone.readiness() == Some(503)).then_some(()));
     until("the admin is told", || shop.relay.with("cloned, n1").pop());
+    // A node that is killed before it has recorded the mail rightly sends it again.
+    until("the clone has recorded its mail", || {
+        fs::read(here.join("b/data/n1/outage-mailed")).ok().filter(|time| !time.is_empty())
+    });
     drop(clone);
 
     // The clone now never leads, not even to announce its corrected address.

@@ -161,7 +161,10 @@ impl Reader {
         self.received.clear();
         let mut part = [0; 8 << 10];
         loop {
-            let count = stream.read(&mut part)?;
+            let count = match stream.read(&mut part) {
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                result => result?,
+            };
             self.received.extend_from_slice(part.get(..count).unwrap_or_default());
             if let Some(status) = status_if_whole(&self.received) {
                 return Ok(status);

@@ -73,7 +73,12 @@ fn more(stream: &mut TcpStream, until: Instant, into: &mut Vec<u8>) -> anyhow::R
     }
     stream.set_read_timeout(Some(left))?;
     let mut chunk = [0; 16 << 10];
-    let count = stream.read(&mut chunk)?;
+    let count = match stream.read(&mut chunk) {
+        Err(error) if error.kind() == ErrorKind::Interrupted => {
+            return more(stream, until, into);
+        }
+        result => result?,
+    };
     into.extend_from_slice(chunk.get(..count).unwrap_or_default());
     if into.len() > ANSWER_BYTES_MAX {
         bail!("answer longer than {ANSWER_BYTES_MAX} bytes");

@@ -44,10 +44,16 @@ fn echoes(stream: &mut TcpStream, text: &[u8]) {
     assert_eq!(back, text);
 }
 
+/// Reads at most one byte, and returns the count. Unlike `read`, it retries when a signal interrupts
+/// it, which happens when another test's child process ends.
+fn read_byte(stream: &TcpStream) -> std::io::Result<usize> {
+    stream.take(1).read_to_end(&mut Vec::new())
+}
+
 #[track_caller]
-fn hears_nothing(stream: &mut TcpStream) {
+fn hears_nothing(stream: &TcpStream) {
     stream.set_read_timeout(Some(SILENCE)).unwrap();
-    let error = stream.read(&mut [0]).unwrap_err();
+    let error = read_byte(stream).unwrap_err();
     assert!(matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut), "{error}");
     stream.set_read_timeout(Some(LIMIT)).unwrap();
 }
@@ -57,7 +63,7 @@ fn until(mut holds: impl FnMut() -> bool) {
     let end = Instant::now() + LIMIT;
     while !holds() {
         assert!(Instant::now() < end, "waited in vain");
-        thread::yield_now();
+        thread::sleep(Duration::from_millis(1));
     }
 }
 
@@ -77,10 +83,10 @@ fn a_blackhole_swallows_and_a_healed_connection_that_lost_bytes_ends() {
     proxy.cut(0, 1, CutMode::Blackhole).unwrap();
     stream.write_all(b"lost").unwrap();
     until(|| proxy.traffic(0, 1).unwrap().lost == 4);
-    hears_nothing(&mut stream);
+    hears_nothing(&stream);
     assert_eq!(proxy.traffic(0, 1).unwrap().carried, 6);
     proxy.heal_all().unwrap();
-    assert_eq!(stream.read(&mut [0]).unwrap_or(0), 0, "its ends no longer agree");
+    assert_eq!(read_byte(&stream).unwrap_or(0), 0, "its ends no longer agree");
     echoes(&mut call(&proxy), b"after");
 }
 
@@ -92,7 +98,7 @@ fn a_one_way_cut_lets_the_request_arrive_and_loses_the_answer() {
     stream.write_all(b"ask").unwrap();
     until(|| proxy.traffic(1, 0).unwrap().lost == 3);
     assert_eq!(proxy.traffic(0, 1).unwrap().carried, 3);
-    hears_nothing(&mut stream);
+    hears_nothing(&stream);
 }
 
 #[test]
@@ -101,7 +107,7 @@ fn a_refusing_link_ends_what_is_open_and_takes_nothing_new_until_healed() {
     let mut stream = call(&proxy);
     echoes(&mut stream, b"before");
     proxy.cut(0, 1, CutMode::Refuse).unwrap();
-    assert_eq!(stream.read(&mut [0]).unwrap_or(0), 0);
+    assert_eq!(read_byte(&stream).unwrap_or(0), 0);
     let at = proxy.dial(0, 1).unwrap();
     until(|| TcpStream::connect(at).is_err_and(|e| e.kind() == ErrorKind::ConnectionRefused));
     assert!(proxy.traffic(0, 1).unwrap().lost > 0);
@@ -117,7 +123,7 @@ fn a_resetting_link_resets_at_the_next_byte() {
     echoes(&mut stream, b"before");
     proxy.cut(0, 1, CutMode::Reset).unwrap();
     stream.write_all(b"x").unwrap();
-    let error = stream.read(&mut [0]).unwrap_err();
+    let error = read_byte(&stream).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::ConnectionReset);
     proxy.heal_all().unwrap();
     echoes(&mut call(&proxy), b"after");
@@ -156,7 +162,7 @@ fn a_stalled_lane_keeps_its_bytes_until_healed() {
     proxy.shape(0, 1, Shape { stall_after: 4, ..Shape::default() }).unwrap();
     echoes(&mut stream, b"four");
     stream.write_all(b"held").unwrap();
-    hears_nothing(&mut stream);
+    hears_nothing(&stream);
     assert!(proxy.traffic(0, 1).unwrap().slowed > 0);
     proxy.heal_all().unwrap();
     let mut back = [0; 4];

@@ -214,7 +214,12 @@ mod tests {
         first.send_to(&datagram, address).unwrap();
         second.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
         let mut buffer = [0; 100];
-        let count = second.recv(&mut buffer).unwrap();
+        let count = loop {
+            match second.recv(&mut buffer) {
+                Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
+                result => break result.unwrap(),
+            }
+        };
         assert!(sent.elapsed() >= Duration::from_millis(50));
         assert_eq!(buffer[..count], datagram);
         assert_eq!(relay.traffic().carried, 40);
