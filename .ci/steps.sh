@@ -28,7 +28,7 @@ has_space() {
 }
 
 check_disk() {
-  if [ "$mode" = quick ]; then has_space "$low_disk_gib"; else has_space "$full_gate_gib"; fi
+  if [ "$mode" = quick ] || [ "${#named[@]}" -gt 0 ]; then has_space "$low_disk_gib"; else has_space "$full_gate_gib"; fi
 }
 
 # .ci/run calls this with the name of each step that fails.

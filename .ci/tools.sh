@@ -30,6 +30,7 @@ compilers() {
 system_tools() {
   local missing=() tool
   for tool in chromium curl openssl shellcheck; do has "$tool" || missing+=("$tool"); done
+  has pgrep || missing+=(procps)
   has npm || missing+=(nodejs npm)
   python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3 python3-venv)
   [ -n "$(fc-list :lang=ko 2>/dev/null)" ] || missing+=(fontconfig fonts-noto-cjk)
@@ -47,7 +48,6 @@ servers() {
   has systemd-analyze || missing+=(systemd)
   has dnsmasq || missing+=(dnsmasq-base)
   has certutil || missing+=(libnss3-tools)
-  has pgrep || missing+=(procps)
   if ! has postfix || ! has saslpasswd2; then
     missing+=(postfix sasl2-bin libsasl2-modules)
     # This keeps the package from starting a mail server of its own.

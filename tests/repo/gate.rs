@@ -1,0 +1,69 @@
+//! The runner of the gate, `.ci/run`, with made-up steps.
+
+use std::fs;
+use std::process::Command;
+
+use crate::files::{read, root};
+use crate::support::process::{code, stderr, stdout};
+
+const STEPS: &str = r#"
+explain_failure() { :; }
+tests() { printf 'test slow ... ok <2.500s>\ntest result: ok. 3 passed; 0 failed\n' | record_tests; }
+step build setup "" true
+step unit quick build tests
+step broken gate build false && beside unit
+step dependent gate broken true
+step independent gate "" true
+step extra all build true
+"#;
+
+/// Runs the gate with `STEPS`, and returns its exit code and its output.
+fn gate(arguments: &str) -> (i32, String) {
+    let here = tempfile::tempdir().expect("a directory");
+    let folder = here.path().join(".ci");
+    fs::create_dir(&folder).expect("a folder");
+    fs::write(folder.join("run"), read(".ci/run")).expect("a file");
+    fs::write(folder.join("steps.sh"), STEPS).expect("a file");
+    let mut bash = Command::new("bash");
+    bash.arg(folder.join("run")).args(arguments.split_whitespace()).env_remove("CARGO_TARGET_DIR");
+    let output = bash.output().expect("bash");
+    (code(&output), stderr(&output) + &stdout(&output))
+}
+
+#[test]
+fn a_failure_in_the_background_fails_the_gate_and_names_the_steps_that_are_left() {
+    for (mode, left) in [("", "broken dependent independent"), ("--all", "--all broken dependent")]
+    {
+        let (code, text) = gate(mode);
+        assert_eq!(code, 1, "{text}");
+        assert!(text.contains(&format!(".ci/run {left}\n")), "{text}");
+        assert!(text.contains("2.5 s  slow") && text.ends_with("3 passed, 1 failed\n"), "{text}");
+    }
+}
+
+#[test]
+fn a_named_step_runs_with_only_the_steps_that_it_needs() {
+    let (code, text) = gate("extra");
+    let passed = text.lines().filter(|line| line.ends_with(" passed"));
+    let passed: Vec<_> = passed.filter_map(|line| line.split(' ').next()).collect();
+    assert_eq!((code, passed), (0, vec!["build", "extra"]), "{text}");
+}
+
+#[test]
+fn wrong_arguments_run_nothing() {
+    for arguments in ["unit etxra", "--quick --all", "--only"] {
+        let (code, text) = gate(arguments);
+        assert!(code == 64 && !text.contains("==>"), "{arguments}: {text}");
+    }
+}
+
+#[test]
+fn the_steps_that_the_contributors_guide_names_exist() {
+    let guide = read("CONTRIBUTING.md");
+    let cells = guide.lines().filter_map(|line| line.strip_suffix("` |")?.rsplit('`').next());
+    let steps: Vec<_> = cells.flat_map(str::split_whitespace).collect();
+    assert!(steps.contains(&"prove"), "{steps:?}");
+    let listed =
+        Command::new(root().join(".ci/run")).arg("--list").args(steps).output().expect("bash");
+    assert_eq!(code(&listed), 0, "{}", stderr(&listed));
+}
