@@ -19,8 +19,9 @@ use crate::support::days::{next_morning, reconcile, report, text};
 
 /// The price of a unit, in KRW.
 pub(crate) const PRICE: i64 = 15_000;
-/// How long a test waits for a condition.
-const DEADLINE: Duration = Duration::from_secs(25);
+/// How long a test waits for a condition. Pictures are resized at a low priority, so beside the other
+/// tests they get only a small share of a core.
+const DEADLINE: Duration = Duration::from_mins(3);
 
 pub(crate) struct Shop {
     pub(crate) site: Site,
