@@ -11,6 +11,7 @@
 //! | Module | Job |
 //! |---|---|
 //! | `node` | the public handle, the peer server, log compaction |
+//! | `integrity` | finds damaged and outdated data, and repairs the node |
 //! | `election` | fast failover; keeps nodes with a bad clock, disk or network from leading |
 //! | `membership` | bootstrap, membership changes, leadership transfer |
 //! | `monitor` | links and progress, cluster status, metrics, state hash checks |
@@ -28,6 +29,7 @@ mod core;
 mod election;
 mod format;
 mod injection;
+mod integrity;
 mod interface;
 mod membership;
 mod monitor;
@@ -45,12 +47,12 @@ pub use firstcome_storage::cipher::{Cipher, Place};
 #[cfg(simulation)]
 pub use injection::simulation;
 pub use interface::application::{Application, EarlyAnswer};
-pub use interface::fatal::storage_exit_code;
+pub use interface::fatal::{DamageKind, storage_exit_code};
 pub use interface::plan::{MembershipChange, Quorum};
 pub use interface::result::{Executed, Failure, FailureReason, Reply, StartError};
 pub use interface::status::{
     self, ApplicationStatus, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus,
-    Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
+    DiskReport, Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
 };
 pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
 pub use membership::clone_check::cluster_at;

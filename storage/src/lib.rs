@@ -19,9 +19,10 @@
 //! | `segment` | the files of the log |
 //! | `seeded` | seeded bugs for fault builds |
 //! | `db` | the redb file and its tables |
-//! | [`disk`] | the file system: real, simulated for tests, or volatile |
-//! | `error`, [`codec`], [`metrics`] | errors, the encoding of values, histograms |
+//! | [`disk`] | the file system: real, simulated for tests, or volatile; the watch over open files |
+//! | `error`, [`codec`], [`checked_json`], [`metrics`] | errors, the encoding of values, histograms |
 
+pub mod checked_json;
 pub mod codec;
 mod db;
 pub mod dir;

@@ -191,6 +191,18 @@ async function firstHostIsWiped(world) {
   for (const host of world.hosts) assert.doesNotMatch(await host.run("journalctl"), /fcj_|sk_test|PRIVATE KEY/);
 }
 
+async function damagedHostRepairsItself(world) {
+  const [, second, third] = world.hosts;
+  const pid = () => third.run("systemctl show --property MainPID firstcome@n3");
+  const before = await pid();
+  await third.run("truncate --size 8192 /var/lib/firstcome/n3/state.redb");
+  await until("it has rejoined", async () => /disk: n3 .*repaired itself/.test(await second.run("firstcome doctor || true")));
+  await until("it votes again", async () => /3 of 3 voters available/.test(await second.run("firstcome doctor || true")));
+  await serving(world);
+  await until("the admin is told", () => world.relay.mails.some((mail) => mail.includes("data_damaged")));
+  assert.equal(await pid(), before);
+}
+
 async function authorityIsDown(world) {
   const [, host] = world.hosts;
   const hasAlarm = async () => (await host.try("firstcome alarm list")).out.includes("cert_renewal");
@@ -218,7 +230,7 @@ enterNamespaces();
 run(async () => {
   const world = { hosts: await startHosts(), pebble: await startPebble(90 * 86_400), relay: await startRelay(), stripe: await startStripe() };
   try {
-    for (const step of [mistakesLeaveNothing, threeCommands, ownerConnects, buyerPays, renewalUnderLoad, hostsFail, lastHostShowsTheOutage, firstHostIsWiped, authorityIsDown]) await step(world);
+    for (const step of [mistakesLeaveNothing, threeCommands, ownerConnects, buyerPays, renewalUnderLoad, hostsFail, lastHostShowsTheOutage, firstHostIsWiped, damagedHostRepairsItself, authorityIsDown]) await step(world);
   } catch (error) {
     for (const host of world.hosts) console.error((await host.try("journalctl -n 25 -o cat")).out);
     throw error;

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use crate::orders::Shop;
 
 /// A PNG file of one pixel.
-const DOT: &str =
+pub(crate) const DOT: &str =
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg==";
 
 #[test]

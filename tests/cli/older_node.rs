@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use crate::level_1_data::Shop;
 use crate::support::process::{code, run, stderr};
 
-/// A command whose route came with the newest feature level.
+/// A command whose route came with feature level 5.
 const NEW_COMMAND: &str = "name list";
 
 #[test]

@@ -69,6 +69,7 @@ pages! {
     reopen,
     restart_loop,
     shop_lost,
+    stale_data,
     wrong_data,
 }
 

@@ -1,6 +1,7 @@
 //! A fault build from outside: `cargo test --workspace --features debug-fault --test fault`.
 
 mod draw;
+mod repair;
 #[path = "../support/mod.rs"]
 mod support;
 

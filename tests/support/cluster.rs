@@ -33,6 +33,8 @@ pub(crate) struct Node {
     pub(crate) program: String,
     /// More arguments for `serve`.
     pub(crate) extra: Vec<String>,
+    /// More environment variables.
+    pub(crate) environment: Vec<(&'static str, String)>,
     /// Its master key, from its next start on.
     pub(crate) key_file: String,
     pub(crate) process: Option<Running>,
@@ -102,6 +104,7 @@ impl Cluster {
                 api,
                 peer,
                 forms_cluster: true,
+                environment: Vec::new(),
                 key_file: "master.key".to_owned(),
                 process: None,
             });
@@ -139,6 +142,7 @@ impl Cluster {
         let child = serve
             .env("FIRSTCOME_MASTER_KEY_FILE", &node.key_file)
             .env("FIRSTCOME_BEACON__RELAYS", "")
+            .envs(node.environment.clone())
             .args(node.forms_cluster.then_some("--bootstrap"))
             .args(["--stop-with-parent", "--node", &node.name])
             .args(&node.extra)

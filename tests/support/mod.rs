@@ -5,6 +5,7 @@
 pub(crate) mod beacon;
 pub(crate) mod certs;
 pub(crate) mod cluster;
+pub(crate) mod damage;
 pub(crate) mod draw;
 pub(crate) mod http;
 pub(crate) mod issuer;

@@ -705,8 +705,8 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         site.get(&format!("/v1/admin/audit-log{query}")).token(token).send()
     };
     list("", &support).await.is_problem(403, "permission_denied");
-    let log = list("?order=asc&limit=4", access(&root)).await.is(200);
-    let cursor = format!("?order=asc&limit=4&cursor={}", log["next_cursor"].as_str().unwrap());
+    let log = list("?order=asc&limit=5", access(&root)).await.is(200);
+    let cursor = format!("?order=asc&limit=50&cursor={}", log["next_cursor"].as_str().unwrap());
     let rest = list(&cursor, access(&root)).await.is(200);
     let entries: Vec<_> =
         [&log, &rest].iter().flat_map(|page| page["data"].as_array().unwrap().clone()).collect();

@@ -1,7 +1,9 @@
 //! `firstcome doctor`: what is wrong with a cluster, and what to do about it.
 
 use firstcome_api_types::cluster::Alarm;
-use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody, LeaderChangeBody, LinkBody};
+use firstcome_api_types::diagnosis::{
+    ChecklistItem, DiagnosisBody, DiskBody, LeaderChangeBody, LinkBody,
+};
 use firstcome_api_types::op;
 use firstcome_terminal::client::{Remote, print};
 use firstcome_terminal::exit::Exit;
@@ -15,8 +17,9 @@ Examples:
   sudo firstcome doctor                           on a host of the shop, without a login
   firstcome doctor --url http://127.0.0.1:8081
 
-It also shows the round trip and the state of each link between members, and the latest changes
-of leader. It works without a leader, and exits with 1 if there is an alarm. Advice, such as on a
+It also shows the round trip and the state of each link between members, the latest changes of
+leader, and when each node last read all its files from the disk (its scrub).
+It works without a leader, and exits with 1 if there is an alarm. Advice, such as on a
 timer that reports what nobody saw, does not count, and neither does the checklist for going live.")]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -31,7 +34,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         let (alarms, checklist) = (alarms(&found.alarms), checklist(&found.checklist));
         let links: String = found.links.chunk_by(|a, b| a.from == b.from).map(links).collect();
         let changes: String = found.leader_changes.iter().map(leader_change).collect();
-        format!("{quorum}\n{alarms}{links}{changes}{advice}{checklist}")
+        let disks: String = found.disks.iter().map(disk).collect();
+        format!("{quorum}\n{alarms}{links}{changes}{disks}{advice}{checklist}")
     })?;
     let found = response.parse_success::<DiagnosisBody>()?;
     Ok(if found.is_none_or(|found| found.alarms.is_empty()) { exit } else { Exit::Refused })
@@ -48,6 +52,16 @@ fn links(links: &[LinkBody]) -> String {
     };
     let all: Vec<String> = links.iter().map(describe).collect();
     format!("network: {} {}\n", links[0].from, all.join("; "))
+}
+
+/// Formats a member's last scrub and repair as a line.
+fn disk(disk: &DiskBody) -> String {
+    let scrub = disk.scrubbed_at.as_ref().map_or_else(
+        || "has not finished its first scrub".to_owned(),
+        |at| format!("finished its last scrub at {at}"),
+    );
+    let repair = disk.repaired_at.as_ref().map(|at| format!("; it repaired itself at {at}"));
+    format!("disk: {} {scrub}{}\n", disk.node, repair.unwrap_or_default())
 }
 
 /// Formats a change of leader as a line of `doctor`'s output.

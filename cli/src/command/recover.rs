@@ -36,6 +36,9 @@ recover while a majority may still return: see `firstcome manual runbook/majorit
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Verb,
+    /// Let a node continue although its data is damaged or out of date, if nothing better is left.
+    #[arg(long, global = true)]
+    use_damaged: bool,
 }
 
 #[derive(clap::Subcommand)]
@@ -80,7 +83,7 @@ pub(crate) fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
                 }
                 survivors.push(own);
             }
-            Plan::of(survivors)?.show(json);
+            Plan::of(survivors, args.use_damaged)?.show(json);
         }
         Verb::Apply { files, node, dry_run, yes } => {
             let (dir, own) = node.locate()?;
@@ -92,7 +95,7 @@ pub(crate) fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
                     "{dir} is of {name}: pass --config FILE --node {name}"
                 )));
             }
-            let plan = Plan::for_node(&found, load(&files)?)?;
+            let plan = Plan::for_node(&found, load(&files)?, args.use_damaged)?;
             if dry_run {
                 plan.show(json);
                 return Ok(Exit::Done);
@@ -130,21 +133,27 @@ struct Plan {
 }
 
 impl Plan {
-    fn of(survivors: Vec<Survivor>) -> anyhow::Result<Self> {
-        let chosen = Survivor::choose(&survivors).map_err(|why| refused(why.to_string()))?.clone();
+    fn of(survivors: Vec<Survivor>, uses_damaged: bool) -> anyhow::Result<Self> {
+        let chosen = Survivor::choose(&survivors, uses_damaged)
+            .map_err(|why| refused(why.to_string()))?
+            .clone();
         Ok(Self { survivors, chosen })
     }
 
     /// Plans a recovery on this node, `own`. Fails if the plan picks another survivor, or if
     /// another member still listens on its peer port. An interrupted recovery skips these checks.
-    fn for_node(own: &Survivor, mut survivors: Vec<Survivor>) -> anyhow::Result<Self> {
+    fn for_node(
+        own: &Survivor,
+        mut survivors: Vec<Survivor>,
+        uses_damaged: bool,
+    ) -> anyhow::Result<Self> {
         if own.identity.state == IdentityState::Recovering {
             // It passed these checks before it was interrupted, and there is no way back.
             return Ok(Self { survivors: vec![own.clone()], chosen: own.clone() });
         }
         survivors.retain(|saved| saved.identity != own.identity);
         survivors.push(own.clone());
-        let plan = Self::of(survivors)?;
+        let plan = Self::of(survivors, uses_damaged)?;
         if plan.chosen != *own {
             let name = &plan.chosen.identity.name;
             return Err(refused(format!("the plan picks {name}: run this command there")));
@@ -178,7 +187,8 @@ impl Plan {
     fn text(&self) -> String {
         let row = |it: &Survivor| {
             let numbers = [it.term, it.last, it.committed, it.applied].map(|n| n.to_string());
-            [it.identity.name.clone()].into_iter().chain(numbers).collect()
+            let mark = if it.damage.is_some() { " (damaged)" } else { "" };
+            [format!("{}{mark}", it.identity.name)].into_iter().chain(numbers).collect()
         };
         let rows: Vec<Vec<String>> = self.survivors.iter().map(row).collect();
         let table = output::table(&["SURVIVOR", "TERM", "LAST", "COMMITTED", "APPLIED"], &rows);

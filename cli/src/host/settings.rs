@@ -9,6 +9,8 @@ use std::time::Duration;
 use firstcome_config::settings::Settings;
 use firstcome_config::value::quote;
 use firstcome_config::{Config, EffectiveSetting};
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::kernel::version::Level;
 use firstcome_input::secret;
 use firstcome_services::join::SettingsSource;
 use firstcome_services::names::{BrowserPorts, Site};
@@ -120,8 +122,8 @@ impl SettingsFile {
     /// Returns a closure that produces the shared settings for a joining host, with the shop's
     /// current name and URL.
     pub(crate) fn for_joining_hosts(config: Config, site: Arc<Site>) -> SettingsSource {
-        Box::new(move || {
-            let mut all = Self::shared(&config).map_err(|why| why.message)?;
+        Box::new(move |level| {
+            let mut all = Self::shared(&config).map_err(|why| why.message)?.with_repair(level);
             if let Some((name, url)) = site.address().zip(site.url()) {
                 all.rename(&name, &url);
             }
@@ -160,6 +162,15 @@ impl SettingsFile {
         }
         usual.set("backup.retention", &format!("{RETENTION_DAYS}d"));
         self.over(usual)
+    }
+
+    /// Turns `storage.repair` on unless it is set. A shop below feature level 6 may still go back to a
+    /// release that refuses the setting, so there it is not added.
+    pub(crate) fn with_repair(mut self, level: Level) -> Self {
+        if level.has(Feature::SelfRepair) {
+            self.values.entry("storage.repair".to_owned()).or_insert_with(|| true.to_string());
+        }
+        self
     }
 
     /// Returns the key of the first of these settings whose value differs in `config`, or `None` if

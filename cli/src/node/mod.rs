@@ -10,6 +10,7 @@ mod listen;
 mod master_key;
 pub(crate) mod permit;
 pub(crate) mod production;
+mod restart;
 mod running;
 mod runtimes;
 mod setup;
@@ -26,7 +27,7 @@ use anyhow::Context as _;
 use firstcome_api::ApiOptions;
 use firstcome_api::StartupGate;
 use firstcome_config::Config;
-use firstcome_raft::{JoinOptions, Node, Options};
+use firstcome_raft::{JoinOptions, Node, Options, StartError};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_services::application::Shop;
 use firstcome_services::join::JoinServer;
@@ -160,7 +161,10 @@ async fn serve(
     });
 
     let node = tokio::select! {
-        started = runtimes.on_raft(Node::start(options, Shop)) => started??,
+        started = runtimes.on_raft(Node::start(options, Shop)) => match started? {
+            Err(StartError::RepairDue(reason)) => restart::for_repair(&reason),
+            started => started?,
+        },
         () = signals.next() => return Ok(Exit::Done),
         never = systemd::tell(|| vec![waits_for()]) => match never {},
     };

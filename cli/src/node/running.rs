@@ -15,7 +15,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use super::listen::Server;
 use super::runtimes::Runtimes;
 use super::signals::Signals;
-use super::{starts, systemd};
+use super::{restart, starts, systemd};
 
 /// In-flight requests have this long to finish before the node is closed anyway.
 const DRAIN_LIMIT: Duration = Duration::from_secs(12);
@@ -57,23 +57,15 @@ impl Running {
             tokio::time::timeout(settings.stop_grace(), signals.next()).await.is_ok()
         };
         tokio::select! {
+            // A failure of the node comes first, because it makes workers end too.
+            biased;
+            failure = node.failed() => end_failed(&node, &mut server, failure).await,
             is_asked_twice = asked_to_stop => if is_asked_twice {
                 return Ok(Exit::Done);
             },
             wrong = keyring.watch() => {
                 let code = i32::from(Exit::Config.code());
                 tracing::error!(code, "node failed: {wrong}");
-                fail(code)
-            }
-            (code, reason) = node.failed() => {
-                let exit = Exit::of_code(code);
-                if exit == Exit::Removed {
-                    // As somebody asked.
-                    tracing::info!(code, advice = exit.advice(), "stopped: {reason}");
-                    server.drain(LEAVE_LIMIT).await;
-                } else {
-                    tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
-                }
                 fail(code)
             }
             ended = workers.failed() => return Err(ExitError::new(Exit::Bug, ended.to_string()).into()),
@@ -103,6 +95,22 @@ impl Running {
         }
         Ok(Exit::Done)
     }
+}
+
+/// Ends the process of a node that has failed, or starts it over if the node will repair itself.
+async fn end_failed(node: &Node, server: &mut Server, (code, reason): (i32, String)) -> ! {
+    if node.prepare_repair().await {
+        restart::for_repair(&reason);
+    }
+    let exit = Exit::of_code(code);
+    if exit == Exit::Removed {
+        // As somebody asked.
+        tracing::info!(code, advice = exit.advice(), "stopped: {reason}");
+        server.drain(LEAVE_LIMIT).await;
+    } else {
+        tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
+    }
+    fail(code)
 }
 
 fn not_closed() -> ExitError {

@@ -30,6 +30,23 @@ pub struct DiagnosisBody {
     /// first.
     #[serde(default)]
     pub leader_changes: Vec<LeaderChangeBody>,
+    /// The checks of each responding member's files.
+    #[serde(default)]
+    pub disks: Vec<DiskBody>,
+}
+
+/// The checks of one member's files.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Disk)]
+pub struct DiskBody {
+    #[schema(example = "n1")]
+    pub node: String,
+    /// When it last finished reading all its files from the disk; `null` if it has not since it started.
+    #[schema(format = DateTime, required = true)]
+    pub scrubbed_at: Option<String>,
+    /// When it last repaired itself; `null` once it has deleted the old files, or if it never did.
+    #[schema(format = DateTime, required = true)]
+    pub repaired_at: Option<String>,
 }
 
 /// The state of the network link from one member to another.

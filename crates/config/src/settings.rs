@@ -79,6 +79,9 @@ pub struct Settings {
     log_cache: u64,
     checkpoint_interval: Duration,
     checkpoint_bytes: u64,
+    repair: bool,
+    scrub_every: Duration,
+    skip_failed_commands: bool,
     snapshot_entries: u64,
     snapshot_interval: Duration,
     retain_entries: u64,
@@ -169,6 +172,9 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "storage.log_cache" => Bytes(log_cache, 1 << 20);
     "storage.checkpoint_interval" => Span(checkpoint_interval, Duration::from_millis(10));
     "storage.checkpoint_bytes" => Bytes(checkpoint_bytes, 4 << 10);
+    "storage.repair" => Flag(repair);
+    "storage.scrub_every" => Span(scrub_every, Duration::from_secs(1));
+    "storage.skip_failed_commands" => Flag(skip_failed_commands);
     "snapshot.entries" => Count(snapshot_entries, 10);
     "snapshot.interval" => Span(snapshot_interval, Duration::from_millis(100));
     "snapshot.retain_entries" => Count(retain_entries, 0);
@@ -308,6 +314,9 @@ impl Default for Settings {
             log_cache: node.log_cache_bytes as u64,
             checkpoint_interval: node.checkpoint_interval,
             checkpoint_bytes: node.checkpoint_bytes as u64,
+            repair: node.repair,
+            scrub_every: node.scrub_every,
+            skip_failed_commands: node.skip_failed_commands,
             snapshot_entries: node.snapshot_entries,
             snapshot_interval: node.snapshot_interval,
             retain_entries: node.retain_entries,
@@ -608,6 +617,10 @@ impl Settings {
         options.log_cache_bytes = count(self.log_cache);
         options.checkpoint_interval = self.checkpoint_interval;
         options.checkpoint_bytes = count(self.checkpoint_bytes);
+        options.repair = self.repair;
+        options.scrub_every = self.scrub_every;
+        options.skip_failed_commands = self.skip_failed_commands;
+        options.backup_dir.clone_from(&self.backups.dir);
         options.snapshot_entries = self.snapshot_entries;
         options.snapshot_interval = self.snapshot_interval;
         options.retain_entries = self.retain_entries;

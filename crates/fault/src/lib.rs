@@ -166,6 +166,26 @@ named! {
         SignInCodeReused = "sign_in_code_reused",
         /// A payment in the other shop pays for its order, whatever its total.
         OtherTotalPays = "other_total_pays",
+        /// A page of a database is verified only at its first read after a start.
+        PageVerifiedOnce = "page_verified_once",
+        /// The daily scrub reports success without reading anything.
+        ScrubReadsNothing = "scrub_reads_nothing",
+        /// A node goes on writing to files that were deleted, replaced or cut short.
+        LostFileUnnoticed = "lost_file_unnoticed",
+        /// A snapshot or a backup is completed although its rows do not match the state hash.
+        SnapshotSentUnchecked = "snapshot_sent_unchecked",
+        /// A damaged snapshot is handed to Raft, which stops its receiver.
+        SnapshotTakenUnchecked = "snapshot_taken_unchecked",
+        /// A node ignores that its peers remember a later term or checkpoint of it.
+        RollbackUnnoticed = "rollback_unnoticed",
+        /// A follower ignores that it lacks entries that it has acknowledged.
+        LostEntriesUnnoticed = "lost_entries_unnoticed",
+        /// A node follows a leader whose log conflicts with its own committed entries.
+        ConflictUnnoticed = "conflict_unnoticed",
+        /// A node that is alone opens although one of its backups is ahead of its log.
+        LaterBackupIgnored = "later_backup_ignored",
+        /// An assertion in the rules fails for an order of exactly seven units.
+        RuleAssertionFails = "rule_assertion_fails",
     }
 }
 
@@ -198,6 +218,8 @@ named! {
         PaymentCallBefore = "payment_call_before",
         /// The provider has answered; nobody has proposed what it said.
         PaymentCallAfter = "payment_call_after",
+        /// A repair has made one more change durable.
+        RepairStep = "repair_step",
     }
 }
 

@@ -138,8 +138,8 @@ impl LocalCluster {
         Ok(cluster)
     }
 
-    /// Writes `cluster.toml` and, if missing, a master key to `root`, without starting any node.
-    /// Fails if `root` has a different `cluster.toml`. `ports` has an API and a peer port for each
+    /// Writes `cluster.toml` and a master key to `root` if they are missing, and starts no node.
+    /// Fails if `cluster.toml` lists other nodes. `ports` has an API and a peer port for each
     /// node, and `extra` has more arguments for `serve`.
     fn prepare(root: &Path, ports: &[u16], extra: &[&str]) -> anyhow::Result<Self> {
         let key_file = root.join("master.key");
@@ -150,7 +150,10 @@ impl LocalCluster {
         let config = root.join("cluster.toml");
         let (nodes, text) = plan(root, ports);
         let earlier = std::fs::read_to_string(&config).unwrap_or_default();
-        if !earlier.is_empty() && earlier != text {
+        if earlier.is_empty() {
+            std::fs::write(&config, text + "storage.repair = true\n")
+                .context("cannot write cluster.toml")?;
+        } else if !earlier.starts_with(&text) {
             let message = format!(
                 "{} holds a cluster that was started with --nodes {}: start as many, or choose another \
                  --dir",
@@ -159,7 +162,6 @@ impl LocalCluster {
             );
             return Err(ExitError::new(Exit::Usage, message).into());
         }
-        std::fs::write(&config, text).context("cannot write cluster.toml")?;
         let extra = extra.iter().map(|argument| (*argument).to_owned()).collect();
         Ok(Self { nodes, keys, tls: None, key_file, config, extra, directory: None })
     }

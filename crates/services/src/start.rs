@@ -8,7 +8,7 @@ use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 
 use crate::acme::{Authority, keep_certificates};
-use crate::alarm::{OutageMail, log_alarms, mail_alarms};
+use crate::alarm::{OutageMail, log_alarms, mail_alarms, report_repair};
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
 use crate::beacon::Beacon;
@@ -101,6 +101,7 @@ impl Services {
             workers.spawn("acme", keep_certificates(node.clone(), keys, authority, served));
         }
         workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
+        workers.spawn("repair mail", report_repair(node.clone(), Arc::clone(&mailer)));
         workers.spawn("daily mail", mail_digests(node.clone(), Arc::clone(&mailer)));
         workers.spawn("zone offsets", zone_offsets::keep(node.clone()));
         let keyring = KeyLoader::new(node.clone(), keys);

@@ -78,7 +78,7 @@ impl Exit {
     fn of_start(error: &StartError) -> Self {
         match error {
             StartError::Storage(storage) => Self::of_storage(storage),
-            StartError::Listen { .. } => Self::Temporary,
+            StartError::Listen { .. } | StartError::RepairDue(_) => Self::Temporary,
             StartError::Bootstrap(_) | StartError::Join(_) => Self::Identity,
             StartError::Settings(_) | StartError::Key(_) | StartError::Certificate(_) => {
                 Self::Config

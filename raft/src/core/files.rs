@@ -3,10 +3,14 @@
 //! The product writes on threads of its own. Under simulation there is one thread for the whole
 //! cluster, so everything runs inline, when the simulated machine says that the disk is ready.
 
+use firstcome_storage::codec;
+use firstcome_storage::log::Mark;
 use firstcome_storage::{DataDir, Error, Log, LogOptions, State, StateOptions};
 use tokio::task::JoinError;
 
 use crate::core::options::Options;
+use crate::format::stored::{LogId, Vote};
+use crate::store::state_machine::meta_of;
 
 /// Opens log and state, each with the thread or task that does its writing.
 pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Error> {
@@ -32,6 +36,27 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
         crate::injection::simulation::work_files(&log, &state, options.checkpoint_interval);
         Ok((log, state))
     }
+}
+
+/// Checks that the log and the checkpoint fit together. They do not if one of them was replaced by an
+/// older copy. If damage was skipped in the log, purges all that the checkpoint covers.
+pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error> {
+    let last = meta_of(&state.applied())?.last;
+    let corrupt = |detail: &str| {
+        Err(Error::Corrupt { path: dir.path().to_owned(), detail: detail.to_owned() })
+    };
+    if log.purged().map(|mark| mark.index) > last.map(LogId::index) {
+        return corrupt("state.redb is older than the beginning of the log");
+    }
+    let vote = log.vote().and_then(|bytes| codec::decode::<Vote>(&bytes).ok());
+    let Some(last) = last else { return Ok(()) };
+    if vote.is_some_and(|vote| vote.into_raft().leader_id.term < last.term()) {
+        return corrupt("the log is older than state.redb");
+    }
+    if log.has_skipped_damage() {
+        log.purge(Mark { index: last.index(), bytes: codec::encode(&last).into() }, Box::new(drop));
+    }
+    Ok(())
 }
 
 /// Runs `work` on tokio's blocking thread pool and returns its result. A simulation runs it inline.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::interface::status::ApplicationStatus;
+use crate::interface::status::{ApplicationStatus, DiskReport, STALE_DATA};
 
 /// How often a refused peer is logged: it calls again several times a second.
 const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
@@ -22,11 +22,26 @@ pub(crate) struct Health {
     conditions: Mutex<BTreeMap<String, String>>,
     /// The nonce of this node's latest probe of its own address: see [`crate::membership::clone_check`].
     probe_nonce: AtomicU64,
+    /// See [`crate::integrity::stale`].
+    is_stale: AtomicBool,
+    pub(crate) disk: Mutex<DiskReport>,
+    /// The damage that this node is being repaired for, and whether it was a voter.
+    pub(crate) repair: Mutex<Option<(String, bool)>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
 
 impl Health {
+    pub(crate) fn is_stale(&self) -> bool {
+        self.is_stale.load(Ordering::Relaxed)
+    }
+
+    /// Closes the shop on this node, because a later state of it exists.
+    pub(crate) fn set_stale(&self, why: String) {
+        self.is_stale.store(true, Ordering::Relaxed);
+        self.set_condition(STALE_DATA, Some(why));
+    }
+
     pub(crate) fn is_drained(&self) -> bool {
         self.is_drained.load(Ordering::Relaxed)
     }

@@ -47,6 +47,8 @@ pub(crate) struct Leadership {
     has_given_way: AtomicBool,
     /// Whether this node must not act as the leader: see [`crate::membership::clone_check`].
     is_suspended: AtomicBool,
+    /// Whether Raft was stopped in a node that is still running: see `Core::withdraw`.
+    has_withdrawn: AtomicBool,
     /// Whether this node has sound links to a majority.
     is_connected: AtomicBool,
     /// Notified when a connection ends that has carried appends or heartbeats.
@@ -70,6 +72,7 @@ impl Leadership {
             transferred_term: Mutex::new(None),
             has_given_way: AtomicBool::new(false),
             is_suspended: AtomicBool::new(false),
+            has_withdrawn: AtomicBool::new(false),
             is_connected: AtomicBool::new(true),
             disconnected: Notify::new(),
         }
@@ -150,6 +153,16 @@ impl Leadership {
         self.is_suspended.store(is_suspended, Ordering::Relaxed);
     }
 
+    pub(crate) fn has_withdrawn(&self) -> bool {
+        self.has_withdrawn.load(Ordering::Relaxed)
+    }
+
+    /// Makes this node know no leader from now on.
+    pub(crate) fn withdraw(&self) {
+        self.has_withdrawn.store(true, Ordering::Relaxed);
+        self.set_connected(false);
+    }
+
     /// Checks whether this node recently stepped down because of a fault, and so does not stand for
     /// election.
     pub(crate) fn has_given_way(&self) -> bool {
@@ -196,7 +209,7 @@ impl Leadership {
     /// suspended.
     pub(crate) fn leader_within(&self, span: Duration) -> Option<u64> {
         let metrics = self.metrics.borrow_watched();
-        let leader = metrics.current_leader?;
+        let leader = metrics.current_leader.filter(|_| !self.has_withdrawn())?;
         let heard = if leader == self.id {
             !self.is_suspended() && self.was_acked(&metrics, span)
         } else {
@@ -208,7 +221,9 @@ impl Leadership {
     /// Returns whether this node is the elected leader and is not suspended, with or without a
     /// majority.
     pub(crate) fn is_leader(&self) -> bool {
-        !self.is_suspended() && self.metrics.borrow_watched().current_leader == Some(self.id)
+        !self.is_suspended()
+            && !self.has_withdrawn()
+            && self.metrics.borrow_watched().current_leader == Some(self.id)
     }
 
     /// Whether this leader heard from a majority lately; a lone voter always has.

@@ -18,7 +18,7 @@ pub(crate) mod progress;
 pub(crate) mod read_queue;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use firstcome_storage::dir::IdentityState;
@@ -27,6 +27,7 @@ use firstcome_storage::{DataDir, Identity, Log, State};
 use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use self::admission::Admission;
@@ -48,8 +49,9 @@ use crate::format::types::StoredMembership;
 use crate::interface::application::Application;
 use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::interface::result::{Failure, FailureReason, not_executed};
+use crate::network::memory::PeerMemory;
 use crate::network::pool::ConnectionPool;
-use crate::network::protocol::{Request, Response};
+use crate::network::protocol::{Request, Response, Roster};
 use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::applied::AppliedIndex;
 use crate::store::counters::Counters;
@@ -95,6 +97,9 @@ pub(crate) struct Core {
     pub(crate) transfers: Arc<SnapshotTransfers>,
     pub(crate) counters: Arc<Counters>,
     pub(crate) fatal: FatalErrorSlot,
+    pub(crate) memory: Arc<PeerMemory>,
+    /// The tasks by which this node takes part in its cluster.
+    pub(crate) member_tasks: Mutex<Vec<AbortHandle>>,
 }
 
 impl Core {
@@ -105,6 +110,29 @@ impl Core {
     /// The members as of the newest entry in this node's log.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
+    }
+
+    /// Returns the members as of the newest entry in this node's log, and its own place among them.
+    pub(crate) fn roster(&self) -> Roster {
+        self.roster_of(&self.membership())
+    }
+
+    pub(crate) fn roster_of(&self, membership: &StoredMembership) -> Roster {
+        Roster {
+            cluster: Some((self.identity.cluster_uuid.clone(), self.identity.incarnation)),
+            node_id: Some(self.id()),
+            members: membership.nodes().map(|(id, address)| (*id, address.into())).collect(),
+            voters: membership.voter_ids().collect(),
+        }
+    }
+
+    /// Stops Raft and closes the peer port for good, so that this node neither votes nor confirms
+    /// anything. Its rows can still be read, and saved as a backup.
+    pub(crate) async fn withdraw(&self) {
+        self.member_tasks.lock().iter().for_each(AbortHandle::abort);
+        self.leadership.withdraw();
+        self.memory.has_withdrawn.store(true, Ordering::Relaxed);
+        drop(tokio::time::timeout(self.options.rpc_timeout, self.raft.shutdown()).await);
     }
 
     /// Returns whether this node may stand for election: its clock agrees with the voters', it has

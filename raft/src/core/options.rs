@@ -80,6 +80,7 @@ impl Default for ArchiveOptions {
 
 /// Settings of one node.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub struct Options {
     /// This node's name; one of `peers` if there are any.
     pub name: String,
@@ -153,6 +154,14 @@ pub struct Options {
     pub backup_attachment: Option<BackupAttachment>,
     /// Check every page of the state and rebuild the live indexes before the node works.
     pub verify: bool,
+    /// Whether a node with damaged data rejoins its cluster with a fresh copy.
+    pub repair: bool,
+    /// Time from the start of one scrub to the start of the next.
+    pub scrub_every: Duration,
+    /// Whether a command whose rule panics is skipped, instead of stopping the node.
+    pub skip_failed_commands: bool,
+    /// Where a lone voter looks for backups that are ahead of its log; empty: nowhere.
+    pub backup_dir: String,
     /// Free bytes below which a disk counts as almost full.
     pub disk_low_bytes: u64,
     /// Mean duration of syncs above which a disk counts as slow.
@@ -210,6 +219,10 @@ impl Options {
             retain_entries: 1_000_000,
             archive: ArchiveOptions::default(),
             verify: false,
+            repair: false,
+            scrub_every: Duration::from_hours(24),
+            skip_failed_commands: false,
+            backup_dir: String::new(),
             disk_low_bytes: 1 << 30,
             disk_slow: Duration::from_millis(50),
             clock_max: Duration::from_millis(500),

@@ -59,7 +59,7 @@ impl OrderArchive {
     pub(crate) async fn check(&self, ids: &[FileId]) -> Vec<bool> {
         let mut intact = Vec::new();
         for id in ids {
-            intact.push(self.read(*id, OrderFiles::read).await.is_some());
+            intact.push(self.read(*id, OrderFiles::verify).await.is_some());
         }
         intact
     }

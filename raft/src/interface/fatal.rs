@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use firstcome_storage::Error;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 /// The exit codes of docs/operate/failures.md that this crate decides.
@@ -30,23 +31,41 @@ pub fn storage_exit_code(error: &Error) -> i32 {
     }
 }
 
+/// What is wrong with a node's data. Part of the peer protocol.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DamageKind {
+    /// A file is damaged or gone.
+    Corrupt,
+    /// The node has less than it has told its peers, so it must never vote again.
+    Forgotten,
+    /// Its committed entries differ from those of a later leader. It may hold the only true copy.
+    Conflict,
+    /// It is the only voter, and one of its backups is ahead of its log.
+    Stale,
+}
+
 /// Shared slot; the first failure stays.
 #[derive(Clone, Default)]
 pub(crate) struct FatalErrorSlot(Arc<Slot>);
 
 #[derive(Default)]
 struct Slot {
-    first: Mutex<Option<(i32, String)>>,
+    first: Mutex<Option<(i32, String, Option<DamageKind>)>>,
     filled: Notify,
 }
 
 impl FatalErrorSlot {
     pub(crate) fn set(&self, code: i32, reason: impl Into<String>) {
-        let mut slot = self.0.first.lock();
-        if slot.is_none() {
-            *slot = Some((code, reason.into()));
-        }
-        drop(slot);
+        self.fill(code, reason.into(), None);
+    }
+
+    pub(crate) fn set_damage(&self, kind: DamageKind, reason: String) {
+        self.fill(exit::CORRUPT, reason, Some(kind));
+    }
+
+    fn fill(&self, code: i32, reason: String, damage: Option<DamageKind>) {
+        self.0.first.lock().get_or_insert((code, reason, damage));
         self.0.filled.notify_waiters();
     }
 
@@ -57,12 +76,18 @@ impl FatalErrorSlot {
             reason = format!("{reason}: {cause}");
             source = cause.source();
         }
-        self.set(storage_exit_code(error), reason);
+        let damage = matches!(error, Error::Corrupt { .. }).then_some(DamageKind::Corrupt);
+        self.fill(storage_exit_code(error), reason, damage);
     }
 
     /// Returns the exit code and message of the first fatal error, if there was one.
     pub(crate) fn first(&self) -> Option<(i32, String)> {
-        self.0.first.lock().clone()
+        self.0.first.lock().clone().map(|(code, reason, _)| (code, reason))
+    }
+
+    /// Returns the kind of damage, if that was the first fatal error.
+    pub(crate) fn damage(&self) -> Option<DamageKind> {
+        self.0.first.lock().as_ref()?.2
     }
 
     /// Waits for the first fatal error, and returns its exit code and message.

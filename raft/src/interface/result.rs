@@ -22,6 +22,8 @@ pub enum FailureReason {
     DiskLow,
     /// The state hashes of the voters differ, and none has a majority.
     HashMismatch,
+    /// The command ran into a bug in the rules, and was skipped.
+    RuleFailed,
     /// This node is shutting down or draining.
     Draining,
     /// The wanted revision was not applied in time.
@@ -110,6 +112,9 @@ pub enum StartError {
         /// What failed.
         reason: String,
     },
+    /// The data is damaged, and the next start will repair it. The process should start over (75).
+    #[error("{0}")]
+    RepairDue(String),
     /// openraft refused to start (70).
     #[error("raft cannot start: {0}")]
     Raft(String),

@@ -42,7 +42,8 @@ pub struct Member {
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
     /// What it has found wrong with itself, as descriptions by name. Unlike the report, this can gain
-    /// entries without a new peer protocol. Empty if it did not answer, or its release sends none.
+    /// entries without a new peer protocol. For a member that did not answer, it holds only the damage
+    /// that the member reported when it left.
     pub conditions: BTreeMap<String, String>,
 }
 
@@ -50,6 +51,26 @@ pub struct Member {
 pub const CLOCK_UNDECIDED: &str = "clock_undecided";
 /// The condition of a node that has found the same member in another process, and serves nobody.
 pub const CLONED: &str = "cloned";
+
+/// The condition of a member that takes no part, because its data is damaged or out of date.
+pub const DATA_DAMAGED: &str = "data_damaged";
+/// The condition of a member that has stopped, because its committed entries differ from the others'.
+pub const DATA_CONFLICT: &str = "data_conflict";
+/// The condition of a lone voter that is closed, because one of its backups is ahead of its log.
+pub const STALE_DATA: &str = "stale_data";
+/// The condition of a node that has skipped a command whose rule failed.
+pub const COMMAND_SKIPPED: &str = "command_skipped";
+
+/// What a member says about the care of its files. Part of the peer protocol.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct DiskReport {
+    /// When it last finished reading all its files; `None` if it has not since it started.
+    pub scrubbed_at: Option<Millis>,
+    /// When it last repaired itself, for as long as it keeps the old files.
+    pub repaired_at: Option<Millis>,
+    /// Whether it repairs itself; `None` if it cannot, because it has a certificate file.
+    pub repairs: Option<bool>,
+}
 
 /// More entries than a healthy member is behind at full load.
 const LAG_MAX: u64 = 10_000;

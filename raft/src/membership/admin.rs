@@ -28,6 +28,7 @@ use crate::network::protocol::{
     AdminRequest, BootstrapReply, BootstrapRequest, PeerError, Request, Response,
 };
 use crate::network::rpc::CallError;
+use crate::store::command;
 use crate::write::propose;
 
 /// How long a request is retried while leadership moves.
@@ -131,7 +132,8 @@ enum Initiator {
 
 /// Enters a change into the audit log before it is made, so that none is missing there.
 pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(), PeerError> {
-    let Some(command) = core.application.audit(change) else { return Ok(()) };
+    let is_available = |it: &_| command::unavailable(it, core.state.level()).is_none();
+    let Some(command) = core.application.audit(change).filter(is_available) else { return Ok(()) };
     propose::propose_with_retries(core, &command).await.map(drop).map_err(|_| PeerError::NoQuorum)
 }
 
@@ -222,6 +224,9 @@ pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
 /// new id. First removes a learner left by an interrupted attempt. A join that the node itself
 /// initiated is entered in the audit log.
 async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result<u64, PeerError> {
+    if core.health.is_stale() {
+        return Err(rejected("the data of this shop is out of date: see the alarm stale_data"));
+    }
     if core.options.peer_listen.is_none() {
         return Err(rejected(
             "this node has no peer port, so no other node can join it; start it with a cluster.toml \

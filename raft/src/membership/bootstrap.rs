@@ -33,6 +33,7 @@ use crate::network::stream;
 use crate::network::tls::PeerKeys;
 use crate::network::{accept_hello, send_hello};
 use crate::read_index;
+use crate::recovery::damage::DamageRecord;
 use crate::store::state_machine::Raft;
 
 /// Pause between two rounds of asking all nodes.
@@ -285,7 +286,7 @@ async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<Data
             BootstrapReply::Vacant { name: options.name.clone(), bootstrap: options.bootstrap };
         let reply = |contact: BootstrapRequest| match contact {
             BootstrapRequest::Probe => vacant,
-            BootstrapRequest::Join { .. } => BootstrapReply::Later,
+            BootstrapRequest::Join { .. } | BootstrapRequest::Repair(_) => BootstrapReply::Later,
             BootstrapRequest::Adopt { .. } => {
                 BootstrapReply::Refused("it forms the cluster itself".into())
             }
@@ -319,7 +320,9 @@ async fn wait_for_adoption(
                     name: options.name.clone(),
                     bootstrap: options.bootstrap,
                 },
-                BootstrapRequest::Join { .. } => BootstrapReply::Later,
+                BootstrapRequest::Join { .. } | BootstrapRequest::Repair(_) => {
+                    BootstrapReply::Later
+                }
                 BootstrapRequest::Adopt { cluster_uuid, incarnation, node_id, name } => {
                     if name != options.name {
                         return BootstrapReply::Refused(format!("its name is {}", options.name));
@@ -359,10 +362,14 @@ async fn request_join(options: &Options) -> StartError {
     let request =
         BootstrapRequest::Join { cluster_name, address: stored::Address { name, api, peer } };
     let peers = join.map(|join| join.peers).unwrap_or_default();
+    let is_repairing =
+        DamageRecord::read(&*options.disk, &options.data_dir).is_ok_and(|it| it.is_some());
     for (round, address) in peers.iter().cycle().enumerate() {
         let peer = Peer { name: String::new(), api: String::new(), peer: address.clone() };
         let why = match contact(options, &peer, &request).await {
             Ok(BootstrapReply::Adopted) => break,
+            // Nobody would restart a node that repairs itself, and the cause may be a partition.
+            Ok(BootstrapReply::Refused(why)) if is_repairing => why,
             Ok(BootstrapReply::Refused(why)) => {
                 return StartError::Join(format!("{address}: {why}"));
             }

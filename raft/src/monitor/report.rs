@@ -12,8 +12,11 @@ use openraft::async_runtime::WatchReceiver as _;
 use crate::core::Core;
 use crate::core::files;
 use crate::format::types::Address;
+use crate::interface::fatal::DamageKind;
 use crate::interface::result::{Failure, FailureReason, not_executed};
-use crate::interface::status::{ClusterStatus, Member, MemberRole, NodeReport};
+use crate::interface::status::{
+    ClusterStatus, DATA_CONFLICT, DATA_DAMAGED, DiskReport, Member, MemberRole, NodeReport,
+};
 use crate::interface::vitals::Vitals;
 use crate::monitor::pings;
 use crate::network::protocol::{Request, Response};
@@ -96,7 +99,7 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
 }
 
 /// Returns the faults that a member reports about itself, by name. Another node is queried only if
-/// `is_asked`; without a response, the map is empty.
+/// `is_asked`; without a response, the map has only the damage that it reported when it left.
 async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, String> {
     if id == core.id() {
         return core.health.conditions();
@@ -107,7 +110,23 @@ async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, St
     {
         return conditions;
     }
-    BTreeMap::new()
+    let name = |kind| if kind == DamageKind::Conflict { DATA_CONFLICT } else { DATA_DAMAGED };
+    core.memory.damage_of(id).map(|(kind, why)| (name(kind).to_owned(), why)).into_iter().collect()
+}
+
+/// Asks all members about the care of their files. Omits those that do not respond.
+pub(crate) async fn disks(core: &Core) -> Vec<(String, DiskReport)> {
+    let seen = core.membership();
+    let asked = seen.nodes().map(async |(id, node)| {
+        if *id == core.id() {
+            return Some((node.name.clone(), *core.health.disk.lock()));
+        }
+        match core.call(*id, Request::Disk, status_timeout(core)).await? {
+            Response::Disk(report) => Some((node.name.clone(), report)),
+            _ => None,
+        }
+    });
+    join_all(asked).await.into_iter().flatten().collect()
 }
 
 /// Returns the timeout for a status request: a fixed time plus the longest round trip to a member

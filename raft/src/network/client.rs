@@ -30,6 +30,7 @@ use crate::format::stored;
 use crate::format::type_config::{AppendRequest, AppendResult, RpcError, TypeConfig};
 use crate::format::types::{Address, Vote};
 use crate::injection::seeded;
+use crate::network::memory::PeerMemory;
 use crate::network::protocol::{self, AppendHeader, Channel, Request, Response, SnapshotHeader};
 use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::state_machine::Snapshot;
@@ -157,6 +158,10 @@ impl PeerNetwork {
         let (name, address) = (&self.node.name, &self.node.peer);
         let opened = self.dialer.open(self.target, name, address, Channel::Snapshot).await;
         let (mut reader, mut writer) = opened?;
+        // A follower may drop its uncommitted entries before the snapshot takes their place.
+        if let Some(memory) = self.dialer.memory.upgrade() {
+            memory.set_acknowledged(self.target, None);
+        }
         writer.write_within(&head, self.chunk_timeout).await?;
         self.transfers.count_attempt(vote.leader_id.term, self.target);
         let mut next = || block_in_place(|| rows.next_chunk());
@@ -174,6 +179,21 @@ impl PeerNetwork {
             }
         }
     }
+}
+
+/// Remembers a follower's acknowledgement. Fails if its next entries are damaged in this log, because
+/// openraft purges nothing that an unbroken stream still needs.
+fn on_acknowledged(
+    memory: &PeerMemory,
+    follower: u64,
+    vote: &Vote,
+    index: Option<u64>,
+) -> io::Result<()> {
+    memory.set_acknowledged(follower, index.map(|index| (vote.into(), index)));
+    if index < memory.log.last_unreadable() {
+        return Err(io::Error::other("the entries that the follower needs are damaged here"));
+    }
+    Ok(())
 }
 
 fn unexpected() -> RpcError {
@@ -214,6 +234,7 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             {
                 return Ok(stream::iter([result]).boxed());
             }
+            let (vote, target, memory) = (first.vote, self.target, self.dialer.memory.clone());
             let input = stream::iter([first]).chain(input);
             let (name, peer) = (&self.node.name, &self.node.peer);
             let connection = match self.pipeline.idle.take() {
@@ -231,6 +252,12 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             let appends = AppendStream::new(connection, input, &mut self.pipeline);
             let results = stream::unfold(appends, |mut appends| async move {
                 Some((appends.next().await.transpose()?, appends))
+            });
+            let results = results.map(move |result| match (&result, memory.upgrade()) {
+                (Ok(Ok(matched)), Some(memory)) => {
+                    on_acknowledged(&memory, target, &vote, matched.map(|id| id.index)).and(result)
+                }
+                _ => result,
             });
             // openraft backs off from a peer that is unreachable, but not after one timeout.
             let output = results.map_err(move |error| match error.kind() {

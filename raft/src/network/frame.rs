@@ -26,7 +26,8 @@ use crate::format::entry::Entry;
 use crate::format::stored::Vote;
 use crate::format::type_config::AppendRequest;
 use crate::network::protocol::{
-    AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, Request, Response, SnapshotHeader,
+    AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, Recollection, Request, Response,
+    SnapshotHeader,
 };
 
 /// Something that fills one frame.
@@ -51,7 +52,14 @@ macro_rules! one_encoded_value {
     )*};
 }
 
-one_encoded_value!(BootstrapRequest, BootstrapReply, AppendReply, SnapshotHeader, Vote);
+one_encoded_value!(
+    BootstrapRequest,
+    BootstrapReply,
+    AppendReply,
+    Recollection,
+    SnapshotHeader,
+    Vote
+);
 
 const LENGTH_BYTES: usize = 4;
 

@@ -149,7 +149,7 @@ mod tests {
         let own = codec::RELEASE;
         let expected = format!(
             "the peer is release 7.8.9 (peer protocol 9), but this node is release {own} (peer \
-             protocols 1 to 3)"
+             protocols 1 to 4)"
         );
         assert_eq!(why.to_string(), expected);
     }

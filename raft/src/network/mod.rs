@@ -16,6 +16,7 @@ pub(crate) mod handshake;
 pub(crate) mod incompatible;
 pub(crate) mod invited;
 pub(crate) mod listener;
+pub(crate) mod memory;
 pub(crate) mod pool;
 pub(crate) mod protocol;
 pub(crate) mod rpc;
@@ -29,11 +30,13 @@ pub(crate) mod tls;
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Weak;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
 
 use crate::interface::fatal::{FatalErrorSlot, exit};
+use crate::network::memory::PeerMemory;
 use crate::network::protocol::{Channel, Hello, Welcome};
 use addresses::Addresses;
 use handshake::Handshake;
@@ -59,6 +62,8 @@ pub(crate) struct Dialer {
     pub(crate) silence_max: Duration,
     pub(crate) keys: PeerKeys,
     pub(crate) fatal: FatalErrorSlot,
+    /// Weak, so that an open connection does not keep the files of a stopped node locked.
+    pub(crate) memory: Weak<PeerMemory>,
     /// Members that this node cannot talk to.
     pub(crate) incompatible_peers: IncompatiblePeers,
     /// Where connections live, whichever runtime their first caller is on.
@@ -117,6 +122,14 @@ impl Dialer {
         match send_hello(hello, &mut reader, &mut writer, self.connect_timeout).await? {
             Welcome::Yes => {
                 self.incompatible_peers.remove(to);
+                Ok((reader, writer))
+            }
+            Welcome::Remembers(told) => {
+                self.incompatible_peers.remove(to);
+                let memory = self.memory.upgrade();
+                memory.as_ref().map_or(Ok(()), |it| it.compare(to, &told))?;
+                let own = memory.map(|it| it.recollection(to)).unwrap_or_default();
+                writer.write_within(&own, self.connect_timeout).await?;
                 Ok((reader, writer))
             }
             Welcome::No(reason) => Err(io::Error::new(io::ErrorKind::ConnectionRefused, reason)),

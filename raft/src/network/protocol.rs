@@ -3,7 +3,7 @@
 //! A change here needs a new [`PROTOCOL`]. Entries, log ids and votes travel as they are stored:
 //! see [`crate::format::stored`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use firstcome_domain::order_archive::FileId;
@@ -14,15 +14,17 @@ use serde::{Deserialize, Serialize};
 use crate::format::entry::Entry;
 use crate::format::stored::{Address, LogId, Meta, Vote, log_id, raft_log_id};
 use crate::format::type_config;
+use crate::interface::fatal::DamageKind;
 use crate::interface::plan::MembershipChange;
-use crate::interface::status::NodeReport;
+use crate::interface::status::{DiskReport, NodeReport};
 use crate::interface::vitals::Vitals;
 
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
 ///
 /// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`], [`Request::Settings`] and
-/// [`AppendReply::ConflictWithHint`]. Protocol 3 adds [`Request::Conditions`].
-pub(crate) const PROTOCOL: u16 = 3;
+/// [`AppendReply::ConflictWithHint`]. Protocol 3 adds [`Request::Conditions`]. Protocol 4 adds
+/// [`Welcome::Remembers`], [`Request::Position`], [`Request::Disk`] and [`BootstrapRequest::Repair`].
+pub(crate) const PROTOCOL: u16 = 4;
 
 /// The oldest one that it still speaks.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
@@ -63,6 +65,28 @@ pub(crate) enum Welcome {
     Removed,
     /// The cluster was recovered without the dialler; closes.
     Superseded,
+    /// As `Yes`. The dialler must send its own [`Recollection`] before anything else.
+    Remembers(Recollection),
+}
+
+/// What a member has made durable. Neither number ever goes down, not even in a power cut.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Position {
+    pub(crate) term: u64,
+    pub(crate) checkpoint: u64,
+}
+
+/// What one end of a new connection knows: see [`crate::network::memory`].
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Recollection {
+    /// The sender's own position; `None` if it has withdrawn from the cluster.
+    pub(crate) own: Option<Position>,
+    /// The highest position that the receiver has reported.
+    pub(crate) reported: Position,
+    /// The last index that the receiver has acknowledged to the sender, which led with this vote.
+    pub(crate) acknowledged: Option<(Vote, u64)>,
+    /// The committed entries with which the latest leaders began.
+    pub(crate) leader_starts: Vec<LogId>,
 }
 
 /// The head of an append; its entries follow as they are stored. None: a heartbeat.
@@ -212,6 +236,10 @@ pub(crate) enum Request {
     Settings,
     /// See [`crate::Member::conditions`].
     Conditions,
+    /// Reports the sender's position.
+    Position(Position),
+    /// See [`crate::Node::poll_disks`].
+    Disk,
     /// A command, as encoded by the node that took the request. Sent as raw bytes: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -222,6 +250,7 @@ impl Request {
     /// Returns the lowest peer protocol version that supports this request.
     pub(crate) const fn protocol(&self) -> u16 {
         match self {
+            Self::Position(_) | Self::Disk => 4,
             Self::Conditions => 3,
             Self::Heartbeat(_) | Self::Ping { .. } | Self::Settings => 2,
             _ => 1,
@@ -271,6 +300,8 @@ pub(crate) enum Response {
     Pong(Vitals),
     Settings(BTreeMap<String, String>),
     Conditions(BTreeMap<String, String>),
+    Noted,
+    Disk(DiskReport),
     /// What became of a command. Encoded field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),
@@ -302,6 +333,48 @@ pub(crate) enum BootstrapRequest {
     Adopt { cluster_uuid: String, incarnation: u32, node_id: u64, name: String },
     /// Have your leader add me. The answer is `Adopted`, `Refused` or `Later`.
     Join { cluster_name: String, address: Address },
+    /// My data is damaged. The answer is `Standing`, `Refused` or `Later`.
+    Repair(RepairRequest),
+}
+
+/// The call of a node that has stopped taking part. It may no longer know its cluster or its id.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct RepairRequest {
+    pub(crate) name: String,
+    pub(crate) peer: String,
+    pub(crate) cluster: Option<(String, u32)>,
+    pub(crate) node_id: Option<u64>,
+    /// What the receiver's alarm should say.
+    pub(crate) damage: Option<(DamageKind, String)>,
+    pub(crate) step: RepairStep,
+}
+
+/// What must be done before the answer to a [`RepairRequest`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) enum RepairStep {
+    /// Nothing: the receiver answers from what it knows.
+    Report,
+    /// A majority without the caller confirms the answer.
+    Confirm,
+    /// That majority also removes the caller, if it is still a member.
+    Remove,
+}
+
+/// A cluster's members, and the place of one node among them. It is also stored, as JSON.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Roster {
+    /// The cluster's UUID and incarnation, if known.
+    pub(crate) cluster: Option<(String, u32)>,
+    /// The node's id; `None` if that is unknown, or if it is no member.
+    pub(crate) node_id: Option<u64>,
+    pub(crate) members: BTreeMap<u64, Address>,
+    pub(crate) voters: BTreeSet<u64>,
+}
+
+impl Roster {
+    pub(crate) fn is_learner(&self) -> bool {
+        self.node_id.is_some_and(|id| self.members.contains_key(&id) && !self.voters.contains(&id))
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -322,4 +395,6 @@ pub(crate) enum BootstrapReply {
     Refused(String),
     /// It has no leader, or the leader is busy with another change.
     Later,
+    /// The members, with the place of the node that asks for a repair.
+    Standing(Roster),
 }

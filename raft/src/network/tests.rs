@@ -1,6 +1,7 @@
 //! Links under load, links that are given up, and peers of other releases.
 
 use std::sync::Arc;
+use std::sync::Weak;
 
 use bytes::Bytes;
 use firstcome_storage::codec;
@@ -41,6 +42,7 @@ pub(super) fn dialer(cluster_uuid: String) -> Dialer {
         silence_max: DEADLINE,
         fatal: FatalErrorSlot::default(),
         keys: stub::keys(),
+        memory: Weak::new(),
         incompatible_peers: IncompatiblePeers::default(),
         runtime: Handle::current(),
     }
@@ -424,7 +426,7 @@ async fn too_many_callers_from_one_address_do_not_keep_out_others() {
 
 /// A snapshot from the build that stands in for a later release, at a level that this one does not
 /// know.
-const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-6.hex");
+const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-7.hex");
 
 /// It can never follow this leader, so it must not ask for the same rows again and again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -446,7 +448,26 @@ async fn a_snapshot_of_a_later_release_ends_the_node() {
     writer.write_bytes(&chunk).await.unwrap();
     let (code, why) = tokio::time::timeout(DEADLINE, node.failed()).await.expect("it ends");
     assert_eq!(code, exit::IDENTITY, "{why}");
-    assert!(why.contains("0.5.0-next") && why.contains(codec::RELEASE), "{why}");
+    assert!(why.contains("0.6.0-next") && why.contains(codec::RELEASE), "{why}");
     assert!(reader.read_bytes().await.unwrap().is_none(), "the connection is closed");
+    node.shutdown().await;
+}
+
+/// No chunk fails its own checksum, so only the check of the whole snapshot can refuse it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_snapshot_is_discarded() {
+    firstcome_fault::install_for_prove();
+    let (folder, address) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let node = Node::start(stub::options(&folder, &address), Idle).await.unwrap();
+    node.core.wait_index(1, DEADLINE).await.unwrap();
+    let dialer = dialer(node.core.identity.cluster_uuid.clone());
+    let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Snapshot).await.unwrap();
+    let vote = Vote::new_committed(9, 2);
+    let last = openraft::LogId { leader_id: vote.leader_id, index: 99 };
+    let meta = stored::Meta::new(Some(&last), &node.core.membership(), 0);
+    writer.write_within(&SnapshotHeader { vote: (&vote).into(), meta }, DEADLINE).await.unwrap();
+    writer.write_bytes(&[]).await.unwrap();
+    assert!(reader.expect::<stored::Vote>(DEADLINE).await.is_err());
+    assert_eq!(node.core.fatal.first(), None);
     node.shutdown().await;
 }

@@ -169,6 +169,11 @@ impl PeerKeys {
         self.connectors.is_empty() && self.certificate.is_none()
     }
 
+    /// Returns whether this node has a certificate, which binds it to one member id.
+    pub(crate) const fn has_certificate(&self) -> bool {
+        self.certificate.is_some()
+    }
+
     fn versions(&self) -> String {
         let versions: Vec<_> = self.connectors.iter().rev().map(|(it, _)| it.to_string()).collect();
         versions.join(", ")

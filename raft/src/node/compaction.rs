@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 use openraft::async_runtime::WatchReceiver;
 
 use crate::core::Core;
+use crate::interface::fatal::DamageKind;
+use crate::interface::status::COMMAND_SKIPPED;
 use crate::recovery::log_archive;
 
 /// Compacts the log whenever enough entries or time have passed: moves the snapshot mark and purges
@@ -14,8 +16,13 @@ pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options;
     let period = options.snapshot_interval.min(Duration::from_secs(1));
     let mut marked_at = Instant::now();
+    // The last process may have skipped a command, and died before it was purged.
+    let skipped_before = options.skip_failed_commands.then(|| core.applied.get());
     loop {
         core.next_period(period).await;
+        if purge_damage(&core).await.and(purge_skipped(&core, skipped_before).await).is_err() {
+            return;
+        }
         let applied = core.applied.get();
         let marked = core.leadership.metrics().borrow_watched().snapshot.map_or(0, |id| id.index);
         let new = applied.saturating_sub(marked);
@@ -28,6 +35,43 @@ pub(crate) async fn run(core: Arc<Core>) {
             return;
         }
     }
+}
+
+/// Purges the damaged files of the log, as far as a verified checkpoint covers them. Stops the node if
+/// an entry is damaged that it has not applied.
+async fn purge_damage(core: &Arc<Core>) -> Result<(), ()> {
+    let Some(upto) = core.log.end_of_damage() else { return Ok(()) };
+    if let Some(index) = core.log.last_unreadable()
+        && core.wait_index(index, core.options.patience()).await.is_err()
+    {
+        let why = format!("the log is damaged at entry {index}, which is not applied yet");
+        core.fatal.set_damage(DamageKind::Corrupt, why);
+        return Err(());
+    }
+    if core.options.starting.checking().is_some() {
+        return Ok(());
+    }
+    if !core.options.archive.dir.is_empty() {
+        log_archive::flush(core).await;
+    }
+    core.log.restate();
+    core.raft.trigger().snapshot().await.map_err(drop)?;
+    core.raft.trigger().purge_log(upto).await.map_err(drop)
+}
+
+/// Reports a skipped command, and purges the log up to it. A node that replayed it later, with a
+/// corrected release, would otherwise end up with other rows.
+async fn purge_skipped(core: &Core, before_start: Option<u64>) -> Result<(), ()> {
+    let skipped = core.applied.history.last_skipped();
+    let why = skipped
+        .map(|index| format!("a bug in the rules made it skip the command at revision {index}"));
+    core.health.set_condition(COMMAND_SKIPPED, why);
+    let upto = log_archive::purgeable(core, skipped.max(before_start).unwrap_or(0));
+    if upto <= core.log.purged().map_or(0, |mark| mark.index) {
+        return Ok(());
+    }
+    core.raft.trigger().snapshot().await.map_err(drop)?;
+    core.raft.trigger().purge_log(upto).await.map_err(drop)
 }
 
 /// Asks Raft for a new snapshot mark, and to purge up to the last durable checkpoint once the mark

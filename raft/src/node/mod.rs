@@ -3,6 +3,7 @@
 use firstcome_domain::kernel::version::Level;
 use futures_util::future::BoxFuture;
 mod compaction;
+mod damage;
 #[cfg(simulation)]
 pub mod observe;
 mod server;
@@ -52,8 +53,9 @@ use crate::core::read_queue::ReadQueue;
 use crate::core::{batcher, files};
 use crate::election::{clock_skew, disk_space, failover, give_way};
 use crate::format::stored;
+use crate::integrity::{leave, positions, repair, scrub, stale, watch};
 use crate::interface::application::Application;
-use crate::interface::fatal::{FatalErrorSlot, exit};
+use crate::interface::fatal::{DamageKind, FatalErrorSlot, exit};
 use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
@@ -64,10 +66,12 @@ use crate::network::addresses::Addresses;
 use crate::network::client::NetworkFactory;
 use crate::network::incompatible::IncompatiblePeers;
 use crate::network::listener::Listener;
+use crate::network::memory::{PeerMemory, Remembered};
 use crate::network::pool::ConnectionPool;
 use crate::network::protocol::AdminRequest;
 use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::read_index;
+use crate::recovery::damage::DamageRecord;
 use crate::recovery::{backup, log_archive, order_archive};
 use crate::store::applied::AppliedIndex;
 use crate::store::counters::Counters;
@@ -101,16 +105,26 @@ impl Node {
     /// A future is compiled where it is boxed or awaited. Boxing it in a function that is not
     /// generic keeps openraft and the peer network in this crate, instead of a copy in each caller.
     fn start_boxed(
-        options: Options,
+        mut options: Options,
         application: Arc<dyn Application>,
     ) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(Self::open(options, application))
+        Box::pin(async move {
+            let damage = repair::resume(&mut options).await?;
+            match Self::open(options.clone(), application, damage).await {
+                Err(error) => Err(leave::after_failed_start(&options, error).await),
+                started => started,
+            }
+        })
     }
 
     /// Opens or bootstraps the data directory, and starts Raft, the peer listener if any, and the
     /// node's background tasks. Refuses to start if the node was removed, has diverged or has
     /// formed a second cluster by mistake, or if a restore or recovery was interrupted.
-    async fn open(options: Options, application: Arc<dyn Application>) -> Result<Self, StartError> {
+    async fn open(
+        options: Options,
+        application: Arc<dyn Application>,
+        damage: Option<DamageRecord>,
+    ) -> Result<Self, StartError> {
         let config = raft_config(&options)?;
         bootstrap::refuse_if_formed_twice(&options)?;
         let mut listener = listen(&options).await?;
@@ -123,13 +137,28 @@ impl Node {
         };
         let identity = check_identity(&dir, &options)?;
         let (log, state) = files::open(&dir, &options)?;
+        files::align(&dir, &log, &state)?;
 
+        if options.skip_failed_commands {
+            state.skip_failed_commands();
+        }
         let fatal = FatalErrorSlot::default();
         let hook = fatal.clone();
         state.on_failure(Box::new(move |error| hook.set_storage(error)));
         let hook = fatal.clone();
         log.on_failure(Box::new(move |error| hook.set_storage(error)));
+        let applied = Arc::<AppliedIndex>::default();
+        let cluster = Some((identity.cluster_uuid.clone(), identity.incarnation));
+        let remembered =
+            Remembered::read(dir.disk(), dir.path()).filter(|it| it.roster.cluster == cluster);
+        let memory = Arc::new(PeerMemory::new(
+            remembered.unwrap_or_default(),
+            (log.clone(), state.clone()),
+            Arc::clone(&applied),
+            fatal.clone(),
+        ));
         let dialer = Dialer {
+            memory: Arc::downgrade(&memory),
             cluster_uuid: identity.cluster_uuid.clone(),
             incarnation: identity.incarnation,
             node_id: identity.node_id,
@@ -152,7 +181,6 @@ impl Node {
             chunk_timeout: options.chunk_timeout,
         };
         let counters = Arc::<Counters>::default();
-        let applied = Arc::<AppliedIndex>::default();
         let machine = StateMachine::open(
             state.clone(),
             Arc::clone(&applied),
@@ -193,6 +221,8 @@ impl Node {
             fatal,
             admission: Arc::new(Admission::new(options.admission_queue)),
             in_flight: InFlightKeys::default(),
+            memory,
+            member_tasks: Mutex::default(),
             read_queue,
             proposals,
             counters,
@@ -203,6 +233,18 @@ impl Node {
             options,
             application,
         });
+        core.health.disk.lock().repairs =
+            (!core.options.peer_keys.has_certificate()).then_some(core.options.repair);
+        scrub::report_repairs(&core);
+        match damage {
+            Some(record) if record.kind == DamageKind::Stale => {
+                core.health.set_stale(record.reason);
+            }
+            Some(record) => {
+                *core.health.repair.lock() = Some((record.reason, !record.roster.is_learner()));
+            }
+            None => stale::check(&core).await?,
+        }
         core.leadership.set_suspended(listener.is_some() && bootstrap::is_initialized(&core.log));
         let mut tasks = vec![
             tokio::spawn(batcher::run(
@@ -210,7 +252,6 @@ impl Node {
                 proposed,
                 core.options.idle_threads.clone(),
             )),
-            tokio::spawn(read_index::run(Arc::clone(&core), rounds)),
             tokio::spawn(feature_level::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(disk_space::run(Arc::clone(&core))),
@@ -229,16 +270,23 @@ impl Node {
             tokio::spawn(give_way::run(Arc::clone(&core))),
             tokio::spawn(order_archive::run(Arc::clone(&core))),
             tokio::spawn(hash_check::run(Arc::clone(&core))),
+            tokio::spawn(positions::report(Arc::clone(&core))),
+            tokio::spawn(positions::keep_saved(Arc::clone(&core))),
+            tokio::spawn(scrub::run(Arc::clone(&core))),
         ];
         if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
             tasks.push(tokio::spawn(autopilot::become_voter(Arc::clone(&core))));
         }
-        if !core.options.archive.dir.is_empty() {
-            tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
-        }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
             tasks.push(tokio::spawn(clone_check::run(Arc::clone(&core))));
+        }
+        *core.member_tasks.lock() = tasks.iter().map(JoinHandle::abort_handle).collect();
+        // These go on when the node has withdrawn from its cluster.
+        tasks.push(tokio::spawn(read_index::run(Arc::clone(&core), rounds)));
+        tasks.push(tokio::spawn(watch::run(Arc::clone(&core))));
+        if !core.options.archive.dir.is_empty() && !core.health.is_stale() {
+            tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
         // A simulation has many nodes in one process, and asks them itself.
@@ -449,6 +497,9 @@ impl Node {
         if core.admission.is_draining() || core.health.is_drained() {
             reasons.push("draining".to_owned());
         }
+        if self.has_withdrawn() {
+            reasons.push("its files are damaged or gone".to_owned());
+        }
         reasons.extend(core.why_unready());
         if core.leadership.leader().is_some() && core.awaits_first_level.load(Ordering::Acquire) {
             reasons.push("a new cluster starts once all its nodes answer".to_owned());
@@ -624,6 +675,7 @@ impl Node {
         if !core.options.archive.dir.is_empty() {
             log_archive::flush(core).await;
         }
+        positions::save(core).await;
         let (state, log) = (core.state.clone(), core.log.clone());
         let closed = files::spawn_blocking(move || {
             let closed = state.close();

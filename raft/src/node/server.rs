@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use firstcome_fault::{Bug, armed};
 use firstcome_storage::order_archive::OrderFiles;
 use futures_util::StreamExt;
 use openraft::async_runtime::WatchReceiver as _;
@@ -14,6 +15,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use crate::core::Core;
 use crate::format::stored::{Vote, log_id, raft_log_id};
 use crate::format::type_config::{AppendRequest, TypeConfig};
+use crate::integrity::assist;
 use crate::interface::result::{Failure, FailureReason};
 use crate::membership::{admin, bootstrap};
 use crate::monitor::{hash_check, report};
@@ -21,8 +23,8 @@ use crate::network::certificate::require_id;
 use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
-    AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PeerError,
-    Request, Response, SnapshotHeader, VoteReply, Welcome,
+    AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PROTOCOL,
+    PeerError, Request, Response, SnapshotHeader, VoteReply, Welcome,
 };
 use crate::network::stale_leader::refuse_later_snapshot;
 use crate::network::stream::{Connection, FrameReader, FrameWriter};
@@ -30,7 +32,7 @@ use crate::network::{HELLO_MAX, accept_hello};
 use crate::read_index;
 use crate::recovery::order_archive;
 use crate::store::state_machine::Snapshot;
-use crate::store::state_machine::{SnapshotData, block_in_place};
+use crate::store::state_machine::{SnapshotData, block_in_place, check_head};
 use crate::write::propose;
 
 /// Appends read from one connection ahead of the log.
@@ -85,13 +87,20 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     }
     let welcome =
         require_id(certified, hello.from).map_or_else(Welcome::No, |()| check_hello(&core, &hello));
-    writer.write_within(&Handshake::own(welcome.clone()), WRITE_MAX).await?;
     if welcome != Welcome::Yes {
+        writer.write_within(&Handshake::own(welcome.clone()), WRITE_MAX).await?;
         if core.health.may_log_refusal() {
             tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
         }
         bootstrap::stop_if_formed_twice(&core, &hello).await;
         return Ok(());
+    }
+    if reader.protocol >= 4 {
+        let welcome = Welcome::Remembers(core.memory.recollection(hello.from));
+        writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
+        core.memory.compare(hello.from, &reader.expect(HELLO_MAX).await?)?;
+    } else {
+        writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
     }
     let serving = serve_channel(&core, &hello, (reader, writer));
     let Some(id) = certified else { return serving.await };
@@ -192,6 +201,7 @@ async fn bootstrap_reply(
                 Err(_) => BootstrapReply::Later,
             }
         }
+        BootstrapRequest::Repair(request) => assist::reply(core, request, certified).await,
         BootstrapRequest::Probe => BootstrapReply::Taken {
             name: own.name.clone(),
             cluster_uuid: own.cluster_uuid.clone(),
@@ -199,6 +209,13 @@ async fn bootstrap_reply(
             initialized: bootstrap::is_initialized(&core.log),
         },
     }
+}
+
+/// Fails if an append conflicts with what this node has applied, or if this node is damaged.
+fn check_append(core: &Core, append: &AppendRequest) -> io::Result<()> {
+    let ids = append.entries.iter().map(|entry| entry.log_id);
+    core.memory
+        .check_leader(&append.vote, ids.chain(append.prev_log_id).chain(append.leader_commit))
 }
 
 /// Serves a leader's replication connection: feeds its append requests to openraft, and writes the
@@ -215,6 +232,7 @@ async fn serve_append(
     let protocol = reader.protocol;
     let reading = async move {
         while let Some(append) = reader.read::<AppendRequest>().await? {
+            check_append(core, &append)?;
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
             let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(APPENDS_BYTES_MAX);
             let taken = room.acquire_many(bytes).await;
@@ -351,7 +369,11 @@ fn dispatch_requests(
 async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Response {
     match request {
         Request::Heartbeat(head) => {
-            let result = core.raft.append_entries(head.into_raft(Vec::new())).await;
+            let append = head.into_raft(Vec::new());
+            if check_append(core, &append).is_err() {
+                return Response::Heartbeat(AppendReply::Stopped);
+            }
+            let result = core.raft.append_entries(append).await;
             if matches!(result, Ok(Ok(_))) {
                 core.leadership.record_leader_contact();
             }
@@ -361,6 +383,12 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             core.links.record_contact(from, Some(vitals));
             Response::Pong(core.vitals())
         }
+        Request::Position(position) => {
+            core.memory.record_position(from, position);
+            Response::Noted
+        }
+        Request::Disk => Response::Disk(*core.health.disk.lock()),
+        Request::Vote(_) if core.fatal.damage().is_some() => Response::Failed(PeerError::Unknown),
         Request::Vote(r) if r.pre && core.leadership.has_leader_returned() => {
             Response::Failed(PeerError::Unknown)
         }
@@ -431,17 +459,21 @@ async fn serve_snapshot(
     let limit = core.options.chunk_timeout;
     let head: SnapshotHeader = reader.expect(limit).await?;
     refuse_later_snapshot(&head)?;
+    core.memory.check_leader(&head.vote.into_raft(), raft_log_id(head.meta.last))?;
     let (done, reply) = oneshot::channel();
     // A task of its own: this one waits for the disk.
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);
     // A bad stream closes the connection. A bad disk ends the node, and so does a leader whose rows
-    // this release cannot hold.
+    // this release cannot hold. From an earlier release, such rows can only be damage.
+    let may_be_later = reader.protocol == PROTOCOL;
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;
-        if matches!(error, Error::Io { .. } | Error::Foreign { .. }) {
+        if matches!((&error, may_be_later), (Error::Io { .. }, _) | (Error::Foreign { .. }, true)) {
             core.fatal.set_storage(&error);
+        } else {
+            tracing::warn!(%error, "a snapshot from the leader was discarded");
         }
         io::Error::other(error)
     };
@@ -455,6 +487,12 @@ async fn serve_snapshot(
         }
         block_in_place(|| rows.write_chunk(&chunk)).map_err(refused)?;
         silence.store(0, Ordering::Relaxed);
+    }
+    // Raft stops at any error of an install, so it gets only what is known to be intact.
+    if !armed(Bug::SnapshotTakenUnchecked) {
+        rows.verify()
+            .and_then(|()| check_head(&head.meta.snapshot_meta(), rows.applied().as_ref()))
+            .map_err(refused)?;
     }
     let snapshot = Snapshot {
         meta: head.meta.snapshot_meta(),

@@ -133,6 +133,7 @@ async fn serve_and_notify(
             BootstrapRequest::Probe => {
                 BootstrapReply::Vacant { name: name.to_owned(), bootstrap: true }
             }
+            BootstrapRequest::Repair(_) => BootstrapReply::Later,
             BootstrapRequest::Adopt { .. } | BootstrapRequest::Join { .. } => {
                 BootstrapReply::Adopted
             }
@@ -187,6 +188,8 @@ fn respond(name: &str, request: Request) -> Response {
         | Request::ReloadCertificates
         | Request::Settings
         | Request::Conditions
+        | Request::Position(_)
+        | Request::Disk
         | Request::StoreFile(..)
         | Request::FetchFile(_)
         | Request::CheckFiles(_) => Response::Failed(protocol::PeerError::NotLeader),

@@ -78,6 +78,10 @@ fn writer(core: &Core) -> ArchiveWriter {
 /// Copies the applied log entries that the log archive lacks into it. Copies nothing while the
 /// encryption keys are missing, or the log lacks the last applied entry.
 fn catch_up(core: &Core) -> Result<(), Error> {
+    // The archive may hold the true entries for these revisions.
+    if core.health.is_stale() {
+        return Ok(());
+    }
     let _turn = core.log_archive.writing.lock();
     let writer = writer(core);
     let mut archived = writer.resume()?;

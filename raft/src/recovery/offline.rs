@@ -61,6 +61,8 @@ impl OfflineNode {
     pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
         let log = Log::open_inline(&dir, LogOptions::default())?;
         let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
+        // A command whose rule fails was either skipped by the cluster, or never answered.
+        state.skip_failed_commands();
         Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
     }
 

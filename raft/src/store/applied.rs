@@ -6,10 +6,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
+use super::history::History;
+
 /// The last index that is applied here. A task that waits for an index is woken only when that
 /// index is reached, so that waiting costs the others nothing.
 #[derive(Default)]
 pub(crate) struct AppliedIndex {
+    pub(crate) history: History,
     last: AtomicU64,
     advanced: Notify,
     next_waiter: AtomicU64,

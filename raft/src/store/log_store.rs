@@ -82,10 +82,18 @@ impl LogStore {
         if start >= end {
             return Ok(Vec::new());
         }
+        self.decoded(self.read(start, end, bytes_max))
+    }
+
+    fn read(&self, start: u64, end: u64, bytes_max: usize) -> Result<Vec<Entry>, Error> {
         let read = || self.log.read(start..end, bytes_max);
         // Cached entries are read inline: calling `block_in_place` every time would slow down
         // replication.
-        let read = if self.log.is_cached(start) { read() } else { block_in_place(read) };
+        if self.log.is_cached(start) { read() } else { block_in_place(read) }
+    }
+
+    /// Decodes the entries of a read. An error of either is fatal.
+    fn decoded(&self, read: Result<Vec<Entry>, Error>) -> io::Result<Vec<entry::Entry>> {
         let read = read.inspect_err(|error| self.fatal.set_storage(error));
         let read = read.map_err(io::Error::other)?;
         read.iter().map(|entry| self.readable(entry::Entry::decode(entry.bytes.clone()))).collect()
@@ -111,7 +119,12 @@ impl RaftLogReader<TypeConfig> for LogStore {
         start: u64,
         end: u64,
     ) -> io::Result<Vec<entry::Entry>> {
-        self.entries(start, end, READ_BYTES_MAX)
+        match self.read(start, end, READ_BYTES_MAX) {
+            // Only replication calls this. The damaged entries will be purged, and the follower gets a
+            // snapshot instead: see `crate::node::compaction`.
+            Err(Error::Corrupt { .. }) if self.log.end_of_damage().is_some() => Ok(Vec::new()),
+            read => self.decoded(read),
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use firstcome_domain::{Command, Outcome, Stamp};
+use firstcome_domain::{Command, Outcome, Refusal, Stamp};
 use firstcome_fault::{Bug, armed};
 use firstcome_storage::state::{Applied, Decided};
 use openraft::errors::ClientWriteError;
@@ -56,6 +56,9 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         && core.read(|rows| core.application.adds_rows(command, rows))?
     {
         return Err(not_executed(FailureReason::DiskLow));
+    }
+    if core.health.is_stale() && !core.application.is_for_repair(command) {
+        return Ok(early_reply(Outcome::Refused(Refusal::ShopClosed), &core.state.applied()));
     }
     if let Some(reply) = unavailable(core, command).await? {
         return Ok(reply);
@@ -126,6 +129,13 @@ pub(crate) async fn propose_with_retries(
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
         let failed = match attempt(core, bytes.clone(), keyed, left).await {
+            Ok(decision) if decision.is_skipped() => {
+                return Err(if may_have_run {
+                    outcome_unknown()
+                } else {
+                    not_executed(FailureReason::RuleFailed)
+                });
+            }
             Ok(decision) => return Ok(decision),
             Err(failed) => failed,
         };
@@ -321,6 +331,10 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
 /// cannot, or `is_wanted` rejects the outcome. Does a linearizable read first if the answer needs
 /// one, or the state may be older than [`EARLY_AGE_MAX`].
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
+    // An early answer runs the rules too, and only a failure in the log can be skipped.
+    if core.options.skip_failed_commands {
+        return None;
+    }
     let answer = || {
         core.read(|rows| {
             let clock = core.clock.is_fit().then(|| core.clock.now());

@@ -7,6 +7,7 @@ use firstcome_domain::{Command, Millis};
 use firstcome_storage::query::ReadView;
 
 use crate::core::{Core, IDLE_PAUSE};
+use crate::interface::result::FailureReason;
 use crate::write::propose;
 
 /// How often the leader asks whether something is due, which bounds how late due work starts.
@@ -14,6 +15,9 @@ const DUE_PERIOD: Duration = Duration::from_millis(20);
 
 /// How often the leader asks whether there is something to clean up.
 const HOUSEKEEPING_PERIOD: Duration = Duration::from_mins(1);
+
+/// How long the leader waits before it proposes a timer again whose rule has panicked.
+const RULE_FAILURE_PAUSE: Duration = Duration::from_secs(10);
 
 /// Keeps proposing the application's due timer and cleanup commands while this node leads. Two
 /// leaders may do so at once. On every node, it also keeps the test clock's offset up to date.
@@ -33,7 +37,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         if core.options.follows_test_clock {
             core.clock.set_ahead(ahead_ms);
         }
-        if !core.leadership.is_leader() || core.admission.is_draining() {
+        if !core.leadership.is_leader() || core.admission.is_draining() || core.health.is_stale() {
             continue;
         }
         let now = core.clock.now();
@@ -65,6 +69,10 @@ async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
             }
             Err(failure) => {
                 tracing::debug!(%failure, "due work was not decided");
+                if failure.reason == FailureReason::RuleFailed {
+                    // It would fail again, and each attempt adds to the log.
+                    tokio::time::sleep(RULE_FAILURE_PAUSE).await;
+                }
                 return;
             }
         }

@@ -31,9 +31,11 @@ use redb::{Database, ReadOnlyTable, ReadableDatabase as _, ReadableTable as _, T
 use crate::db::backend::CoalescingBackend;
 use crate::db::file::{self, Definition, catch_corruption, redb_error};
 use crate::db::hash::row_hash;
+use crate::db::page_check::PageCheck;
 use crate::db::stored::{StateMeta, begin_durable};
 use crate::db::{panics, table};
 use crate::dir::{BLOBS_FILE, BLOBS_FILE_NEW, LockedDir};
+use crate::disk::Disk as _;
 use crate::error::Error;
 
 const BLOBS: Definition = Definition::new("blobs");
@@ -52,13 +54,14 @@ pub(crate) fn name(table: TableId, key: &[u8], row: &[u8]) -> Bytes {
 
 /// The blob file of a directory, whether or not it exists yet.
 pub(crate) struct BlobFile {
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     /// Held during each write.
     db: Mutex<Option<Database>>,
     /// Whether there may be blobs that no state names.
     wants_sweep: AtomicBool,
     /// Snapshots that are being received: no state names their blobs yet.
     receivers: AtomicUsize,
+    pub(crate) pages: PageCheck,
     locked: Arc<LockedDir>,
 }
 
@@ -66,17 +69,17 @@ impl BlobFile {
     /// Opens the data directory's blob file for reading and writing. `meta` is the metadata of the
     /// state that refers to the blobs.
     pub(crate) fn open(locked: &Arc<LockedDir>, meta: &StateMeta) -> Result<Arc<Self>, Error> {
-        Self::open_with(locked, meta, |path| {
+        Self::open_with(locked, meta, |path, pages| {
             let handle = locked.disk.open(path).map_err(|error| Error::io(path, error))?;
             // The process that made it may have died before its name was durable.
             locked.disk.sync_dir(&locked.path).map_err(|error| Error::io(&locked.path, error))?;
-            file::open(CoalescingBackend::new(handle), path, CACHE_BYTES)
+            pages.open(CoalescingBackend::new(handle), path, CACHE_BYTES)
         })
     }
 
     /// Opens the file for inspection, without changing it.
     pub(crate) fn inspect(locked: &Arc<LockedDir>, meta: &StateMeta) -> Result<Arc<Self>, Error> {
-        Self::open_with(locked, meta, |path| {
+        Self::open_with(locked, meta, |path, _| {
             let handle =
                 locked.disk.open_read_only(path).map_err(|error| Error::io(path, error))?;
             file::open_overlay(handle, path, CACHE_BYTES)
@@ -86,7 +89,7 @@ impl BlobFile {
     fn open_with(
         locked: &Arc<LockedDir>,
         meta: &StateMeta,
-        open: impl FnOnce(&Path) -> Result<Database, Error>,
+        open: impl FnOnce(&Path, &PageCheck) -> Result<Database, Error>,
     ) -> Result<Arc<Self>, Error> {
         let path = locked.file(BLOBS_FILE);
         let names =
@@ -95,7 +98,8 @@ impl BlobFile {
         if !exists && table::all().any(|it| table::has_blobs(it.id) && meta.count(it.id) > 0) {
             return Err(Error::missing(&path, io::ErrorKind::NotFound.into()));
         }
-        let db = exists.then(|| open(&path)).transpose()?;
+        let pages = PageCheck::default();
+        let db = exists.then(|| open(&path, &pages)).transpose()?;
         if let Some(db) = &db
             && file::identity(db, &path)? != locked.state_identity
         {
@@ -106,6 +110,7 @@ impl BlobFile {
             db: Mutex::new(db),
             wants_sweep: AtomicBool::new(exists),
             receivers: AtomicUsize::new(0),
+            pages,
             locked: Arc::clone(locked),
         }))
     }

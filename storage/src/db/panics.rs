@@ -22,3 +22,9 @@ pub(crate) fn caught<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     CAUGHT.set(before);
     result
 }
+
+/// Returns the message of a caught panic.
+pub(crate) fn cause(panic: &(dyn std::any::Any + Send)) -> &str {
+    let text = panic.downcast_ref::<String>().map(String::as_str);
+    text.or_else(|| panic.downcast_ref().copied()).unwrap_or_default()
+}

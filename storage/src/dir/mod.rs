@@ -11,6 +11,9 @@
 //! state.redb       the rows; names cluster and format
 //! blobs.redb       the bytes of pictures, once there are any; `crate::db::blobs`
 //! state.new.N.redb a snapshot being received; deleted at start
+//! peers.json       what the other members have reported; `raft/` writes it
+//! damage.json      why the node must not take part, and how far its repair is; `raft/` writes it
+//! damaged-TIME/    the files from before a repair; `crate::dir::quarantine`
 //! order-archive/   old orders and ledger rows; `crate::recovery::order_archive`
 //! ```
 //!
@@ -18,10 +21,10 @@
 //! made leaves one that may be made again, and a directory that lost its `node.json` is damaged,
 //! never new. Other files are none of our business.
 
+pub mod quarantine;
 pub mod quorum;
 pub mod reserve;
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -29,20 +32,26 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use firstcome_fault::{Bug, Point, reach};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
+use crate::checked_json;
 use crate::codec::RELEASE;
 use crate::db::file::{self, FileIdentity};
 use crate::db::page_check::PageCheck;
+use crate::db::stored::load_meta;
+use crate::disk::watched::WatchedDisk;
 use crate::disk::{self, Disk, DiskLock};
 use crate::error::Error;
 use crate::seeded;
 use crate::segment::chain;
+use crate::segment::salvage;
 
 /// Format of the directory that this release reads and writes.
 pub const FORMAT: u32 = 1;
 
 const NODE_JSON: &str = "node.json";
 const NODE_JSON_NEW: &str = "node.json.new";
+const CHECKSUM: &str = "checksum";
 const LOCK: &str = "LOCK";
 const CREATING: &str = "CREATING";
 /// In the root of a fresh ext4 volume. A directory with only this counts as empty.
@@ -102,7 +111,7 @@ pub enum IdentityState {
 /// them.
 #[derive(Debug)]
 pub(crate) struct LockedDir {
-    pub(crate) disk: Arc<dyn Disk>,
+    pub(crate) disk: Arc<WatchedDisk>,
     pub(crate) path: PathBuf,
     pub(crate) state_identity: FileIdentity,
     received: AtomicU64,
@@ -252,7 +261,15 @@ impl DataDir {
         let file = locked.file(STATE_FILE);
         let state = check.peek(&*locked.disk, &file)?;
         check_identity(&file, &file::identity(&state, &file)?, &identity)?;
-        if verify {
+        if has_wrong_checksum(&*locked.disk, path) {
+            return Err(Error::corrupt(&locked.file(NODE_JSON), "it does not match its checksum"));
+        }
+        if log.gap.is_some() {
+            log.require_covered(
+                file::catch_corruption(&file, || load_meta(&state, &file))?.revision,
+            )?;
+        }
+        if verify || log.gap.is_some() {
             tracing::info!(file = %file.display(), "checking every page");
             check.finish(&file)?;
         }
@@ -291,6 +308,20 @@ impl DataDir {
         Ok(())
     }
 
+    /// Writes `node.json` again if it is missing or damaged, or has no checksum yet.
+    pub fn refresh_identity(&self) -> Result<(), Error> {
+        let stored = self.locked.disk.read(&self.locked.file(NODE_JSON));
+        if stored.is_ok_and(|it| it == identity_text(&self.identity).as_bytes()) {
+            return Ok(());
+        }
+        write_identity(&self.locked, &self.identity)
+    }
+
+    /// Returns the disk that the directory is on.
+    pub fn disk(&self) -> &dyn Disk {
+        &*self.locked.disk
+    }
+
     /// Returns the path of the data directory.
     pub fn path(&self) -> &Path {
         &self.locked.path
@@ -316,7 +347,7 @@ fn is_leftover(name: &str) -> bool {
 }
 
 /// Reads and checks `node.json` without taking the lock.
-pub(crate) fn read_identity(disk: &dyn Disk, path: &Path) -> Result<Identity, Error> {
+pub fn read_identity(disk: &dyn Disk, path: &Path) -> Result<Identity, Error> {
     let node_json = path.join(NODE_JSON);
     let names = disk.list(path).map_err(|error| Error::io(path, error))?.unwrap_or_default();
     let has = |wanted: &str| names.iter().any(|name| name == wanted);
@@ -329,10 +360,10 @@ pub(crate) fn read_identity(disk: &dyn Disk, path: &Path) -> Result<Identity, Er
         });
     }
     let text = disk.read(&node_json).map_err(|error| Error::io(&node_json, error))?;
-    let value: serde_json::Value = serde_json::from_slice(&text)
+    let value: Value = serde_json::from_slice(&text)
         .map_err(|error| Error::corrupt(&node_json, error.to_string()))?;
     // The format comes first: another format may have other fields.
-    let format = value.get("format").and_then(serde_json::Value::as_u64);
+    let format = value.get("format").and_then(Value::as_u64);
     match format.map(u32::try_from) {
         Some(Ok(FORMAT)) => {}
         Some(Ok(other)) => return Err(foreign_format(&node_json, other)),
@@ -342,22 +373,26 @@ pub(crate) fn read_identity(disk: &dyn Disk, path: &Path) -> Result<Identity, Er
 }
 
 /// Takes the directory's lock; `InUse` if another process has it.
+pub fn take_lock(disk: &dyn Disk, path: &Path) -> Result<Box<dyn DiskLock>, Error> {
+    let file = path.join(LOCK);
+    disk.try_lock(&file)
+        .map_err(|error| Error::io(&file, error))?
+        .ok_or(Error::InUse { path: file })
+}
+
+/// Locks the directory of the node with this identity.
 pub(crate) fn lock(
     disk: Arc<dyn Disk>,
     path: &Path,
     identity: &Identity,
 ) -> Result<Arc<LockedDir>, Error> {
-    let file = path.join(LOCK);
-    let lock = disk
-        .try_lock(&file)
-        .map_err(|error| Error::io(&file, error))?
-        .ok_or(Error::InUse { path: file })?;
+    let lock = take_lock(&*disk, path)?;
     let state_identity = FileIdentity {
         format: identity.format,
         cluster_uuid: identity.cluster_uuid.clone(),
         node_id: None,
     };
-    let received = AtomicU64::new(0);
+    let (disk, received) = (Arc::new(WatchedDisk::new(disk)), AtomicU64::new(0));
     Ok(Arc::new(LockedDir { disk, path: path.to_owned(), state_identity, received, _lock: lock }))
 }
 
@@ -368,7 +403,8 @@ pub(crate) fn open_log(
     wanted: &Identity,
     open: chain::Open,
 ) -> Result<chain::LoadedLog, Error> {
-    let log = chain::load(&*locked.disk, &locked.path, open)?;
+    let owner = FileIdentity { node_id: Some(wanted.node_id), ..locked.state_identity.clone() };
+    let log = salvage::load(&*locked.disk, &locked.path, open, &owner)?;
     check_identity(log.path(), log.identity(), wanted)?;
     Ok(log)
 }
@@ -406,17 +442,30 @@ fn foreign_format(path: &Path, format: u32) -> Error {
     }
 }
 
+/// Computes the checksum of `node.json`. It leaves out `state`, because damage cannot turn one valid
+/// state into another.
+fn identity_checksum(mut fields: Map<String, Value>) -> Value {
+    fields.retain(|name, _| name != "state" && name != CHECKSUM);
+    checked_json::checksum(fields.into())
+}
+
+/// Returns whether `node.json` has a checksum that does not match it. Releases before 0.6.0 wrote none.
+pub fn has_wrong_checksum(disk: &dyn Disk, path: &Path) -> bool {
+    let text = disk.read(&path.join(NODE_JSON)).unwrap_or_default();
+    let fields: Map<String, Value> = serde_json::from_slice(&text).unwrap_or_default();
+    fields.get(CHECKSUM).cloned().is_some_and(|stored| stored != identity_checksum(fields))
+}
+
+fn identity_text(identity: &Identity) -> String {
+    let mut value = serde_json::json!(identity);
+    value[CHECKSUM] = identity_checksum(value.as_object().cloned().unwrap_or_default());
+    format!("{value:#}\n")
+}
+
 fn write_identity(locked: &LockedDir, identity: &Identity) -> Result<(), Error> {
-    let (new, file) = (locked.file(NODE_JSON_NEW), locked.file(NODE_JSON));
-    let mut text = serde_json::to_vec_pretty(identity)
-        .map_err(|error| Error::io(&file, io::Error::other(error)))?;
-    text.push(b'\n');
-    let write = || -> io::Result<()> {
-        let handle = locked.disk.create(&new)?;
-        handle.write_at(0, &text)?;
-        handle.sync()?;
-        locked.disk.rename(&new, &file)?;
-        locked.disk.sync_dir(&locked.path)
-    };
-    write().map_err(|error| Error::io(&file, error))
+    let file = locked.file(NODE_JSON);
+    let replaced = locked.disk.replace(&file, identity_text(identity).as_bytes());
+    replaced
+        .and_then(|()| locked.disk.sync_dir(&locked.path))
+        .map_err(|error| Error::io(&file, error))
 }

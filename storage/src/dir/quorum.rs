@@ -9,6 +9,7 @@ use std::sync::Arc;
 use firstcome_domain::Millis;
 
 use crate::dir::{DataDir, LockedDir};
+use crate::disk::Disk as _;
 
 const FILE: &str = "quorum";
 

@@ -14,6 +14,7 @@ mod real;
 #[cfg(test)]
 pub mod sim;
 mod volatile;
+pub(crate) mod watched;
 
 use std::ffi::OsString;
 use std::fmt::Debug;
@@ -42,6 +43,9 @@ pub fn make_system_volatile() {
 /// Held while a directory is in use; dropping it releases the lock.
 pub trait DiskLock: Send + Sync + Debug {}
 
+/// The device and inode numbers of a file, which tell it from another one with the same path.
+pub type Inode = (u64, u64);
+
 /// One open file.
 pub trait DiskFile: Send + Sync + Debug {
     /// Its length in bytes.
@@ -63,6 +67,14 @@ pub trait DiskFile: Send + Sync + Debug {
     fn allocate(&self, len: u64) -> io::Result<()> {
         write_zeros(self, len)
     }
+
+    /// Identifies the open file; `None` if this disk cannot.
+    fn inode(&self) -> Option<Inode> {
+        None
+    }
+
+    /// Drops a range from the kernel's cache if possible, so that the next read reaches the device.
+    fn evict(&self, _offset: u64, _len: u64) {}
 }
 
 fn write_zeros(file: &(impl DiskFile + ?Sized), len: u64) -> io::Result<()> {
@@ -97,6 +109,21 @@ pub trait Disk: Send + Sync + Debug {
     /// limit.
     fn free_bytes(&self, _dir: &Path) -> io::Result<Option<u64>> {
         Ok(None)
+    }
+
+    /// Identifies the file that a path leads to; `None` if this disk cannot.
+    fn inode(&self, _path: &Path) -> io::Result<Option<Inode>> {
+        Ok(None)
+    }
+
+    /// Replaces a small file atomically, through `NAME.new`. The caller must sync the directory.
+    fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+        let mut new = path.as_os_str().to_owned();
+        new.push(".new");
+        let file = self.create(Path::new(&new))?;
+        file.write_at(0, bytes)?;
+        file.sync()?;
+        self.rename(Path::new(&new), path)
     }
 
     /// Reads a whole small file.

@@ -3,14 +3,14 @@
 use std::ffi::OsString;
 use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 
-use super::{Disk, DiskFile, DiskLock, write_zeros};
+use super::{Disk, DiskFile, DiskLock, Inode, write_zeros};
 
 /// Directories: their owner only.
 const DIR_MODE: u32 = 0o700;
@@ -61,6 +61,16 @@ impl DiskFile for RealFile {
             Err(Errno::OPNOTSUPP) => write_zeros(self, len),
             allocated => Ok(allocated?),
         }
+    }
+
+    fn inode(&self) -> Option<Inode> {
+        self.0.metadata().ok().map(|it| (it.dev(), it.ino()))
+    }
+
+    #[cfg(target_os = "linux")]
+    fn evict(&self, offset: u64, len: u64) {
+        rustix::fs::fadvise(&self.0, offset, len.try_into().ok(), rustix::fs::Advice::DontNeed)
+            .ok();
     }
 }
 
@@ -134,6 +144,10 @@ impl Disk for RealDisk {
             Err(TryLockError::Error(error)) => Err(error),
         }
     }
+    fn inode(&self, path: &Path) -> io::Result<Option<Inode>> {
+        path.metadata().map(|it| Some((it.dev(), it.ino())))
+    }
+
     fn free_bytes(&self, dir: &Path) -> io::Result<Option<u64>> {
         let found = rustix::fs::statvfs(dir)?;
         Ok(Some(found.f_bavail.saturating_mul(found.f_frsize)))

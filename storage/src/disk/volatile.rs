@@ -279,6 +279,13 @@ impl DiskFile for VolatileFile {
         let mut rng = inode.rng.lock().fork();
         inode.content.lock().sync(&mut rng)
     }
+
+    fn inode(&self) -> Option<super::Inode> {
+        match &self.inode.content.lock().base {
+            Base::Machine(file) => file.inode(),
+            Base::Kept(_) => None,
+        }
+    }
 }
 
 /// A change of names that waits for its directory.
@@ -421,6 +428,12 @@ impl Disk for VolatileDisk {
 
     fn open(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         self.opened(path, true)
+    }
+
+    fn inode(&self, path: &Path) -> io::Result<Option<super::Inode>> {
+        let names = self.names.lock();
+        let is_pending = names.waiting.iter().any(|change| change.names(path));
+        if is_pending { Ok(None) } else { self.machine.inode(path) }
     }
 
     fn open_read_only(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {

@@ -16,6 +16,7 @@
 //! After an I/O error the log is poisoned: every callback and every later call gets the error.
 //! Nothing is retried, because a failed fsync says nothing about what is on disk.
 
+mod damage;
 mod queue;
 mod writer;
 
@@ -84,6 +85,7 @@ struct Shared {
     /// Something became durable, or never will.
     settled: Condvar,
     counters: Counters,
+    damage: Mutex<damage::Damage>,
 }
 
 /// Who does the writing.
@@ -167,7 +169,9 @@ impl Log {
             Some(loaded) => loaded,
             None => chain::load(&*locked.disk, &locked.path, |disk, path| disk.open(path))?,
         };
-        let (marks, index, tail) = loaded.repair(&*locked.disk)?;
+        let damage = Mutex::new(damage::Damage::at_start(loaded.gap.as_ref()));
+        let (marks, mut index, tail) = loaded.repair(&*locked.disk)?;
+        index.end = tail.end();
         let last = index.last().max(marks.purged.as_ref().map(|mark| mark.index));
         let began = index.first().unwrap_or(0);
         let writer = Writer::new(tail, marks.clone(), options.segment_bytes);
@@ -179,6 +183,7 @@ impl Log {
             work: Condvar::new(),
             settled: Condvar::new(),
             counters: Counters::default(),
+            damage,
         });
         Ok((shared, writer))
     }
@@ -341,7 +346,8 @@ impl Log {
                 let wanted = (first..memory_from).contains(&entry.index);
                 next = next.max(entry.index + 1);
                 !wanted || keep(entry)
-            })?;
+            })
+            .inspect_err(|error| shared.record_damage(segment.number, row.frame.into(), error))?;
             if !go_on {
                 return Ok(entries);
             }

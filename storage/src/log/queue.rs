@@ -17,6 +17,8 @@ pub(super) enum Op {
     /// Drops all entries from this index on.
     Truncate(u64, OnDurable),
     Purge(Mark, OnDurable),
+    /// Repeats the vote, and records that the log has no entry from this index on.
+    Restate(u64),
 }
 
 impl Op {
@@ -24,7 +26,7 @@ impl Op {
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Append(entries, _) => entries.iter().map(|entry| entry.bytes.len()).sum(),
-            Self::Vote(..) | Self::Truncate(..) | Self::Purge(..) => 0,
+            Self::Vote(..) | Self::Truncate(..) | Self::Purge(..) | Self::Restate(_) => 0,
         }
     }
 
@@ -34,6 +36,7 @@ impl Op {
             | Self::Vote(_, done)
             | Self::Truncate(_, done)
             | Self::Purge(_, done) => done,
+            Self::Restate(_) => Box::new(drop),
         }
     }
 }
@@ -111,7 +114,7 @@ impl Queue {
             Op::Append(entries, _) => self.cache_entries(entries),
             Op::Truncate(from, _) => self.truncate(*from),
             Op::Purge(mark, _) => self.purge(mark),
-            Op::Vote(..) => {}
+            Op::Vote(..) | Op::Restate(_) => {}
         }
         self.ops.push_back(op);
     }

@@ -9,6 +9,7 @@ use prometheus_client::metrics::counter::Counter;
 
 use super::queue::Op;
 use super::{Entry, Marks, OnDurable, Shared};
+use crate::disk::Disk as _;
 use crate::error::Error;
 use crate::seeded;
 use crate::segment::chain::Tail;
@@ -152,6 +153,12 @@ impl Writer {
                     frame.truncated(from);
                     changes.push(IndexChange::Truncate(from));
                 }
+                Op::Restate(next) => {
+                    if let Some(vote) = &marks.vote {
+                        frame.vote(vote);
+                        frame.truncated(next);
+                    }
+                }
                 Op::Purge(mark, callback) => {
                     done.push((callback, None));
                     frame.purged(&mark);
@@ -165,10 +172,17 @@ impl Writer {
         if frame.is_empty() {
             return Ok(());
         }
-        if self.tail.is_full_for(frame, self.segment_bytes) {
+        // Only a segment that is no longer written can be deleted.
+        let is_damaged = shared.damage.lock().segment == self.tail.segment().number;
+        let wants_new = is_damaged || self.tail.is_full_for(frame, self.segment_bytes);
+        // If the directory was deleted, a new file would fail, and end the node with its last copy.
+        if wants_new && shared.locked.disk.lost().is_none() {
+            self.is_purging |= is_damaged;
             let earlier = shared.index.lock().span();
             self.tail.rotate(&*shared.locked.disk, &self.marks, earlier)?;
-            shared.index.lock().segments.push_back(self.tail.segment());
+            let mut index = shared.index.lock();
+            index.segments.push_back(self.tail.segment());
+            index.end = self.tail.end();
         }
         let at = self.tail.write(frame)?;
         if syncs {
@@ -183,6 +197,7 @@ impl Writer {
 
     fn change(&self, shared: &Shared, frame: u64, changes: Vec<IndexChange>) {
         let mut index = shared.index.lock();
+        index.end = self.tail.end();
         for change in changes {
             match change {
                 IndexChange::Append { first, count, record } => index.append(Extent {
@@ -231,7 +246,10 @@ fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<Inde
 /// Returns whether to sync a commit: always, unless a seeded bug is armed.
 fn syncs(ops: &[Op]) -> bool {
     let has = |wanted: fn(&Op) -> bool| ops.iter().any(wanted);
-    seeded::log_syncs(has(|op| matches!(op, Op::Append(..))), has(|op| matches!(op, Op::Vote(..))))
+    seeded::log_syncs(
+        has(|op| matches!(op, Op::Append(..) | Op::Restate(_))),
+        has(|op| matches!(op, Op::Vote(..))),
+    )
 }
 
 fn count(shared: &Shared, entries: &[Entry]) {

@@ -131,6 +131,7 @@ impl Inspection {
         let state = file::open_overlay(handle, &file, CACHE_BYTES)?;
         dir::check_identity(&file, &file::identity(&state, &file)?, &identity)?;
         let meta = Arc::new(load_meta(&state, &file)?);
+        let log = log.and_then(|log| log.require_covered(meta.revision).map(|()| log));
         let blobs = BlobFile::inspect(&locked, &meta)?;
         let state = Arc::new(OpenFile::new(state, blobs, Arc::clone(&locked)));
         let layers = Layers::over(BaseLayer::open(&state, &file)?);
@@ -147,6 +148,16 @@ impl Inspection {
             *filled = true;
         }
         Ok(&self.layers)
+    }
+
+    /// Returns the disk that the directory is on.
+    pub fn disk(&self) -> &dyn Disk {
+        &*self.locked.disk
+    }
+
+    /// Returns the path of the data directory.
+    pub fn path(&self) -> &Path {
+        &self.locked.path
     }
 
     /// Returns the identity of the node and cluster that the directory belongs to.
@@ -275,6 +286,8 @@ impl Inspection {
         }
         if let Err(error) = self.log() {
             found("log", error.to_string());
+        } else if let Some(gap) = &self.loaded()?.gap {
+            found("log", format!("{}; the checkpoint covers it, so the node can start", gap.error));
         }
         let files = OrderFiles::within(&self.locked);
         invariant::Rows::each::<ArchiveFile>(self, &mut |file| {

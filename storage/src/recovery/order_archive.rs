@@ -67,7 +67,7 @@ impl OrderFiles {
     }
 
     pub(crate) fn within(dir: &LockedDir) -> Self {
-        Self { disk: Arc::clone(&dir.disk), dir: dir.file(FOLDER), writing: Arc::default() }
+        Self { disk: dir.disk.clone(), dir: dir.file(FOLDER), writing: Arc::default() }
     }
 
     /// Atomically and durably writes an order archive file. Fails if `packed` does not match the
@@ -92,6 +92,14 @@ impl OrderFiles {
         let path = self.path(id);
         let packed = self.disk.read(&path).map_err(|error| Error::io(&path, error))?;
         unpack(&path, id, &packed).map(|_| packed.into())
+    }
+
+    /// Reads and verifies an order archive file past the kernel's cache.
+    pub fn verify(&self, id: FileId) -> Result<(), Error> {
+        if let Ok(file) = self.disk.open_read_only(&self.path(id)) {
+            file.evict(0, file.len().unwrap_or(0));
+        }
+        self.read(id).map(drop)
     }
 
     /// Reads and verifies an order archive file, and returns its decoded orders and journal rows.

@@ -17,6 +17,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use firstcome_domain::Revision;
+
 use super::file::Segment;
 use super::frame::{self, FrameBuilder, FrameLookup, Record};
 use super::index::{Extent, Index};
@@ -34,12 +36,12 @@ const GROWTH_MIN: u64 = 64 * 1024;
 const GROWTH_MAX: u64 = 1024 * 1024;
 
 /// Returns the file name of the log segment with this number.
-fn name(number: u64) -> String {
+pub(super) fn name(number: u64) -> String {
     format!("{PREFIX}{number:08}")
 }
 
 /// The number of the segment with this name, if it is the name of one.
-fn number(file_name: &OsString) -> Option<u64> {
+pub(crate) fn number(file_name: &OsString) -> Option<u64> {
     let number = file_name.to_str()?.strip_prefix(PREFIX)?.parse().ok()?;
     (name(number).as_str() == file_name).then_some(number)
 }
@@ -86,6 +88,11 @@ impl Tail {
 
     pub(crate) fn sync(&self) -> Result<(), Error> {
         self.segment.sync()
+    }
+
+    /// Returns the offset at which the next frame will begin.
+    pub(crate) const fn end(&self) -> u64 {
+        self.at
     }
 
     pub(crate) fn segment(&self) -> Arc<Segment> {
@@ -181,11 +188,29 @@ pub(crate) struct LoadedLog {
     len: u64,
     /// The last frame of each segment.
     last_frames: Vec<FramePosition>,
-    /// A segment that was being made.
-    abandoned: Option<PathBuf>,
+    /// Segments to delete: one that was being made, and those before a gap.
+    pub(super) abandoned: Vec<PathBuf>,
+    /// Damage that was skipped: see [`super::salvage`].
+    pub(crate) gap: Option<Gap>,
+}
+
+/// The damaged beginning of a log whose end is intact.
+#[derive(Debug)]
+pub(crate) struct Gap {
+    pub(crate) error: Error,
+    /// The last segment that has damage.
+    pub(crate) segment: u64,
+    /// The index from which on the intact frames tell the whole log.
+    pub(super) known_from: u64,
 }
 
 impl LoadedLog {
+    /// Fails with the log's damage, if it has any, unless the checkpoint covers all that is unreadable.
+    pub(crate) fn require_covered(&self, checkpoint: Option<Revision>) -> Result<(), Error> {
+        let is_needed = |gap: &&Gap| checkpoint.is_none_or(|it| gap.known_from > it.get() + 1);
+        self.gap.as_ref().filter(is_needed).map_or(Ok(()), |gap| Err(gap.error.duplicate()))
+    }
+
     pub(crate) fn identity(&self) -> &FileIdentity {
         &self.tail.identity
     }
@@ -198,7 +223,7 @@ impl LoadedLog {
     /// Prepares a loaded log for writing after a possible crash: removes a half-created segment,
     /// zeroes a torn tail, and rewrites and syncs the last frames.
     pub(crate) fn repair(self, disk: &dyn Disk) -> Result<(Marks, Index, Tail), Error> {
-        if let Some(path) = &self.abandoned {
+        for path in &self.abandoned {
             disk.remove(path).map_err(|error| Error::io(path, error))?;
             let dir = path.parent().unwrap_or(Path::new(""));
             disk.sync_dir(dir).map_err(|error| Error::io(path, error))?;
@@ -230,30 +255,7 @@ pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<LoadedLog,
     }
     numbers.sort_unstable();
     let mut replay = Replay::default();
-    let mut expected = numbers.first().copied().unwrap_or(FIRST);
-    let mut abandoned = None;
-    for number in &numbers {
-        let path = dir.join(name(expected));
-        if *number != expected {
-            return Err(missing(&path));
-        }
-        let file = open(disk, &path).map_err(|error| Error::missing(&path, error))?;
-        let segment = Arc::new(Segment { number: *number, path, file });
-        let bytes = segment.read_all()?;
-        // The segment before it is not sealed, so this one was still being created.
-        if !replay.may_follow() {
-            if Some(number) != numbers.last() || !is_being_made(&bytes, *number) {
-                return Err(replay.damaged("its last frame is missing"));
-            }
-            abandoned = Some(segment.path.clone());
-            break;
-        }
-        replay.segment(segment, &bytes)?;
-        expected += 1;
-    }
-    if replay.may_follow() {
-        return Err(missing(&dir.join(name(expected))));
-    }
+    let abandoned = replay.segments(disk, dir, open, &numbers)?;
     // The oldest ones are removed only when their entries are purged.
     if replay.marks.purged.is_none() && numbers.first().is_some_and(|first| *first > FIRST) {
         return Err(missing(&dir.join(name(FIRST))));
@@ -282,14 +284,18 @@ fn is_being_made(bytes: &[u8], number: u64) -> bool {
 
 /// Reads segment after segment.
 #[derive(Default)]
-struct Replay {
+pub(super) struct Replay {
     identity: Option<FileIdentity>,
-    marks: Marks,
-    index: Index,
+    pub(super) marks: Marks,
+    pub(super) index: Index,
+    /// The lowest index at which entries were appended or truncated.
+    pub(super) known_from: Option<u64>,
+    /// If earlier frames are skipped: the offset of the first frame to read, in the first segment.
+    resumes_at: Option<usize>,
     /// The number of the next frame.
     frame: Option<u64>,
     /// Where the last frame ends, and how much of the segment is reserved.
-    at: usize,
+    pub(super) at: usize,
     reserved: u64,
     is_sealed: bool,
     len: u64,
@@ -297,6 +303,46 @@ struct Replay {
 }
 
 impl Replay {
+    /// Begins in the middle of the log of `owner`, at this offset in the first segment that is read.
+    pub(super) fn resuming(at: usize, owner: &FileIdentity) -> Self {
+        Self { identity: Some(owner.clone()), resumes_at: Some(at), ..Self::default() }
+    }
+
+    /// Reads the segments with these numbers. Returns the last one's path if it was still being created.
+    pub(super) fn segments(
+        &mut self,
+        disk: &dyn Disk,
+        dir: &Path,
+        open: Open,
+        numbers: &[u64],
+    ) -> Result<Option<PathBuf>, Error> {
+        let mut expected = numbers.first().copied().unwrap_or(FIRST);
+        let mut abandoned = None;
+        for number in numbers {
+            let path = dir.join(name(expected));
+            if *number != expected {
+                return Err(missing(&path));
+            }
+            let file = open(disk, &path).map_err(|error| Error::missing(&path, error))?;
+            let segment = Arc::new(Segment { number: *number, path, file });
+            let bytes = segment.read_all()?;
+            // The segment before it is not sealed, so this one was still being created.
+            if !self.may_follow() {
+                if Some(number) != numbers.last() || !is_being_made(&bytes, *number) {
+                    return Err(self.damaged("its last frame is missing"));
+                }
+                abandoned = Some(segment.path.clone());
+                break;
+            }
+            self.segment(segment, &bytes)?;
+            expected += 1;
+        }
+        if self.may_follow() {
+            return Err(missing(&dir.join(name(expected))));
+        }
+        Ok(abandoned)
+    }
+
     /// Checks whether another segment may come next: the last one read is sealed, or none was read
     /// yet.
     fn may_follow(&self) -> bool {
@@ -310,8 +356,9 @@ impl Replay {
 
     fn segment(&mut self, segment: Arc<Segment>, bytes: &[u8]) -> Result<(), Error> {
         let number = segment.number;
+        let start = self.resumes_at.filter(|_| self.index.segments.is_empty()).unwrap_or(0);
         self.index.segments.push_back(Arc::clone(&segment));
-        (self.at, self.is_sealed, self.len) = (0, false, frame::to_u64(bytes.len()));
+        (self.at, self.is_sealed, self.len) = (start, false, frame::to_u64(bytes.len()));
         let mut last_frame = 0;
         if bytes.is_empty() {
             return Err(self.damaged("the file is empty"));
@@ -355,8 +402,12 @@ impl Replay {
                     self.marks.purged = Some(Mark { index, bytes });
                     self.index.purge(index);
                 }
-                Record::Truncated(from) => self.index.truncate(from),
+                Record::Truncated(from) => {
+                    self.known_from = Some(self.known_from.map_or(from, |known| known.min(from)));
+                    self.index.truncate(from);
+                }
                 Record::Entries(entries) => {
+                    self.known_from.get_or_insert(entries.first);
                     let last = self.index.last();
                     if last.is_some_and(|last| last.checked_add(1) != Some(entries.first)) {
                         return Err(self.damaged("entries do not follow"));
@@ -373,7 +424,9 @@ impl Replay {
                 Record::Sealed => self.is_sealed = true,
                 // Entries of earlier segments are needed until they are purged or truncated, so a
                 // missing segment must show up as a gap.
-                Record::Earlier { first, count } if self.index.segments.len() == 1 => {
+                Record::Earlier { first, count }
+                    if self.index.segments.len() == 1 && self.resumes_at.is_none() =>
+                {
                     let (segment, frame, payload_bytes) = (0, 0, 0);
                     self.index.append(Extent {
                         first,
@@ -403,9 +456,12 @@ impl Replay {
         Ok(())
     }
 
-    fn end(self, abandoned: Option<PathBuf>) -> Result<LoadedLog, Error> {
+    pub(super) fn end(self, abandoned: Option<PathBuf>) -> Result<LoadedLog, Error> {
         let expected = self.marks.purged.as_ref().map_or(0, |mark| mark.index.saturating_add(1));
-        if self.marks.purged.is_some() && self.index.first().is_some_and(|first| first > expected) {
+        if self.resumes_at.is_none()
+            && self.marks.purged.is_some()
+            && self.index.first().is_some_and(|first| first > expected)
+        {
             return Err(self.damaged(&format!("entry {expected} is missing")));
         }
         let (Some(identity), Some(frame), Some(segment)) =
@@ -421,7 +477,8 @@ impl Replay {
             tail,
             len: self.len,
             last_frames: self.last_frames,
-            abandoned,
+            abandoned: abandoned.into_iter().collect(),
+            gap: None,
         })
     }
 }

@@ -20,8 +20,32 @@ pub(crate) struct Segment {
 impl Segment {
     pub(crate) fn read(&self, offset: u64, len: usize) -> Result<Vec<u8>, Error> {
         let mut bytes = vec![0; len];
-        self.file.read_at(offset, &mut bytes).map_err(|error| Error::io(&self.path, error))?;
+        self.file.read_at(offset, &mut bytes).map_err(|error| match error.kind() {
+            std::io::ErrorKind::UnexpectedEof => {
+                Error::corrupt(&self.path, "the file was cut short")
+            }
+            _ => Error::io(&self.path, error),
+        })?;
         Ok(bytes)
+    }
+
+    /// Reads the file past the kernel's cache, and returns the offset of the first damaged frame. The
+    /// frames must reach the seal, or the offset `end` in a segment that is still being written.
+    pub(crate) fn first_damage(&self, end: Option<u64>) -> Result<Option<u64>, Error> {
+        self.file.evict(0, self.size());
+        let (bytes, mut at) = (self.read_all()?, 0);
+        while end.is_none_or(|end| frame::to_u64(at) < end) {
+            let frame::FrameLookup::Frame { payload, next, .. } =
+                frame::find(&bytes, at, self.number)
+            else {
+                return Ok(Some(frame::to_u64(at)));
+            };
+            if frame::is_seal(payload) {
+                break;
+            }
+            at = next;
+        }
+        Ok(None)
     }
 
     /// Returns the segment file's size in bytes, or 0 if that cannot be read.

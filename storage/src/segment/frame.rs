@@ -288,12 +288,24 @@ fn is_torn(payload: &[u8], offset: usize) -> bool {
     others.chunks(SECTOR_BYTES).any(|sector| sector.iter().all(|byte| *byte == 0))
 }
 
+/// Returns whether this is the payload of the frame that ends a full segment.
+pub(crate) fn is_seal(payload: &[u8]) -> bool {
+    payload == [SEALED, END]
+}
+
 /// Whether a whole frame of this segment begins anywhere from `at` on.
 pub(crate) fn any_from(segment: &[u8], at: usize, number: u64) -> bool {
+    first_from(segment, at, number).is_some()
+}
+
+/// Returns the offset of the first whole frame of this segment from `at` on.
+pub(crate) fn first_from(segment: &[u8], at: usize, number: u64) -> Option<usize> {
     let offsets = (at.next_multiple_of(ALIGN)..segment.len()).step_by(ALIGN);
     let begins =
         |at: &usize| segment.get(*at..).is_some_and(|rest| rest.starts_with(&MAGIC.to_le_bytes()));
-    offsets.filter(begins).any(|at| matches!(find(segment, at, number), FrameLookup::Frame { .. }))
+    offsets
+        .filter(begins)
+        .find(|at| matches!(find(segment, *at, number), FrameLookup::Frame { .. }))
 }
 
 /// The records of a payload and where each begins; `Err` at the first byte that makes no sense.

@@ -32,6 +32,8 @@ pub(crate) struct Index {
     /// In order of their numbers, without gaps; the last one is being written.
     pub(crate) segments: VecDeque<Arc<Segment>>,
     extents: VecDeque<Extent>,
+    /// Where the durable frames of the last segment end.
+    pub(crate) end: u64,
 }
 
 impl Index {
@@ -70,6 +72,13 @@ impl Index {
         let first = self.first()?;
         let count = self.extents.back()?.end() - first;
         Some((first, u32::try_from(count).unwrap_or(u32::MAX)))
+    }
+
+    /// Returns the last index in the frames that begin at or before this offset of this segment.
+    pub(crate) fn last_upto(&self, segment: u64, offset: u64) -> Option<u64> {
+        let count =
+            self.extents.partition_point(|it| (it.segment, it.frame.into()) <= (segment, offset));
+        Some(self.extents.get(count.checked_sub(1)?)?.end() - 1)
     }
 
     /// The segment in which the first entry is.

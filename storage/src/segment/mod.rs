@@ -9,6 +9,7 @@ pub(crate) mod frame;
 #[doc(hidden)]
 pub mod fuzz;
 pub(crate) mod index;
+pub(crate) mod salvage;
 
 use bytes::Bytes;
 

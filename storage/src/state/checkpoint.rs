@@ -78,6 +78,7 @@ impl Shared {
             (rows, applier.live_changes.take(), applier.meta.clone())
         };
         self.notify_taken();
+        self.log.restate();
         // The barrier: a state ahead of its own log cannot start after a power loss.
         seeded::unless(Bug::CheckpointAheadOfLog, || self.log.wait_durable())?;
         let began = Instant::now();

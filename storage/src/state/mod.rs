@@ -14,6 +14,7 @@ mod buyers;
 pub(crate) mod checkpoint;
 pub(crate) mod index_file;
 pub(crate) mod reindex;
+mod scrub;
 pub mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -22,7 +23,7 @@ mod write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
@@ -50,6 +51,7 @@ use crate::db::page_check::PageCheck;
 use crate::db::stored::{StateMeta, load_meta};
 use crate::db::{file, panics, table};
 use crate::dir::{BLOBS_FILE, DataDir, LockedDir, STATE_FILE};
+use crate::disk::Disk as _;
 use crate::error::Error;
 use crate::log::Log;
 use crate::memory::live_index::LiveIndexes;
@@ -59,6 +61,7 @@ use crate::read::scan::{BaseLayer, Layers};
 use crate::read::view::{ApplyView, OpenViews, ReadSet};
 use crate::seeded;
 
+pub use self::scrub::Scrub;
 pub use crate::db::stored::{Applied, StateHash};
 pub use crate::read::view::ReadView;
 
@@ -110,6 +113,11 @@ pub struct Decided {
 }
 
 impl Decided {
+    /// Returns whether the command has no outcome: see [`State::skip_failed_commands`].
+    pub fn is_skipped(&self) -> bool {
+        self.outcome.0.is_empty()
+    }
+
     /// Decodes the command's outcome. Fails if it is malformed, or in a newer release's format.
     pub fn outcome(&self) -> Result<Outcome, codec::DecodeError> {
         codec::decode_outcome(&self.outcome.0)
@@ -142,6 +150,7 @@ pub(crate) struct Shared {
     failure: Mutex<Poison>,
     /// Bytes in the active memtable.
     unsaved_bytes: AtomicUsize,
+    skips_failed_commands: AtomicBool,
     wake: Mutex<Wake>,
     /// The checkpoint thread has something to do.
     wanted: Condvar,
@@ -227,6 +236,9 @@ impl State {
         let seen =
             file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
         let blobs = BlobFile::open(&locked, &seen)?;
+        // The last process may have died right after it renamed a snapshot to this file. Peers will
+        // be told that its position is durable.
+        locked.disk.sync_dir(&locked.path).map_err(|error| Error::io(&locked.path, error))?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
         let db = pages.open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&blobs), Arc::clone(&locked)));
@@ -251,6 +263,7 @@ impl State {
             path,
             failure: Mutex::new(Poison::default()),
             unsaved_bytes: AtomicUsize::new(0),
+            skips_failed_commands: AtomicBool::new(false),
             wake: Mutex::new(Wake::default()),
             wanted: Condvar::new(),
             taken: Condvar::new(),
@@ -297,7 +310,8 @@ impl State {
         reach(Point::ApplyCommitBefore);
         let mut applier = shared.applier.lock();
         shared.check()?;
-        let result = apply_all(&mut applier, &shared.open, entries, meta);
+        let skips = shared.skips_failed_commands.load(Ordering::Relaxed);
+        let result = apply_all(&mut applier, &shared.open, entries, meta, skips);
         let unsaved = applier.layers.active.read().bytes();
         if result.is_ok() {
             *shared.published.write() = Published::of(&applier);
@@ -317,6 +331,12 @@ impl State {
             }
         }
         Ok(decided)
+    }
+
+    /// From now on, a command whose rule panics changes nothing and gets no outcome, instead of
+    /// poisoning the state. Rules are pure, so all nodes of one release skip the same commands.
+    pub fn skip_failed_commands(&self) {
+        self.shared().skips_failed_commands.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether the unsaved writes are few enough for `apply` to run without waiting for a
@@ -352,8 +372,7 @@ impl State {
         match (view.error(), answer) {
             (None, Ok(())) => Ok(()),
             (None, Err(panic)) => {
-                let cause = panic.downcast_ref::<String>().map(String::as_str);
-                let cause = cause.or_else(|| panic.downcast_ref().copied()).unwrap_or_default();
+                let cause = panics::cause(&*panic);
                 Err(self.shared().fail(Error::Invariant(format!("a read panicked: {cause}"))))
             }
             (Some(error), _) => Err(self.shared().fail(error)),
@@ -397,6 +416,12 @@ impl State {
         registry.register("checkpoint_revision", "Revision of the last checkpoint", saved);
         let size = ConstGauge::new(self.file_bytes());
         registry.register("state_file_bytes", "Size of the state file", size);
+        let size = ConstGauge::new(shared.locked.disk.hash_bytes() as u64);
+        registry.register(
+            "page_checksum_bytes",
+            "Memory for the checksums of database pages",
+            size,
+        );
     }
 
     /// Rows per primary table, by name.
@@ -420,7 +445,13 @@ impl State {
         if !armed(Bug::SnapshotMetaAhead) {
             shared.checkpoint_into(&mut saved)?;
         }
-        let reader = SnapshotReader::open(Arc::clone(&saved.db), &shared.path, &saved.meta);
+        let state = Arc::downgrade(shared);
+        let on_error = Box::new(move |error| match state.upgrade() {
+            Some(state) => state.fail(error),
+            None => error,
+        });
+        let reader =
+            SnapshotReader::open(Arc::clone(&saved.db), &shared.path, &saved.meta, on_error);
         reader.map_err(|error| shared.fail(error))
     }
 
@@ -506,6 +537,7 @@ fn apply_all(
     open: &OpenViews,
     entries: &[Committed],
     meta: Bytes,
+    skips_failed: bool,
 ) -> Result<Vec<Decided>, Error> {
     let mut answers = Vec::with_capacity(entries.len());
     // What new views begin at until this call is over.
@@ -522,7 +554,7 @@ fn apply_all(
         if let Some(command) = &entry.command {
             let now = seeded::log_time(applier.meta.now.log_time(entry.stamp.now));
             let stamp = Stamp { revision, now };
-            let (recorded, read_set) = decide(applier, command, stamp)?;
+            let (recorded, read_set) = decide(applier, command, stamp, skips_failed)?;
             for event in recorded.events() {
                 *applier.events.entry(event).or_default() += 1;
             }
@@ -542,12 +574,13 @@ fn apply_all(
 }
 
 /// Runs the domain rules for one command, without writing. Returns its outcome and changes, and the
-/// hashes of the rows read. A panic becomes an error. A read error overrides any result or panic,
-/// because the rules rely on rows that a bad disk may not deliver.
+/// hashes of the rows read. A panic becomes an error, or an empty result with `skips_failed`. A read
+/// error overrides any result or panic, because the rules rely on rows that a bad disk may not deliver.
 fn decide(
     applier: &Applier,
     command: &Command,
     stamp: Stamp,
+    skips_failed: bool,
 ) -> Result<(Recorded, ReadSet), Error> {
     let view = ApplyView::new(&applier.layers, &applier.cache, applier.meta.applied_index());
     let level = Level(applier.meta.level);
@@ -559,9 +592,18 @@ fn decide(
     match (error, decided) {
         (Some(error), _) => Err(error),
         (None, Ok(recorded)) => Ok((recorded, read_set)),
-        (None, Err(_panicked)) => {
-            let (name, revision) = (command.action.name(), stamp.revision);
-            Err(Error::Invariant(format!("deciding {name} at entry {revision} panicked")))
+        (None, Err(panic)) => {
+            let (name, revision, cause) =
+                (command.action.name(), stamp.revision, panics::cause(&*panic));
+            let failure = format!("deciding {name} at entry {revision} panicked: {cause}");
+            if !skips_failed {
+                let advice =
+                    "every node stops at this entry: see `firstcome manual runbook/restart-loop`";
+                return Err(Error::Invariant(format!("{failure}; {advice}")));
+            }
+            tracing::error!("{failure}; the command is skipped");
+            let (outcome, changes) = (OutcomeBytes(Vec::new()), Vec::new());
+            Ok((Recorded { outcome, changes, decided: stamp, replayed: false }, read_set))
         }
     }
 }
@@ -575,7 +617,7 @@ impl Shared {
     /// Marks the state as permanently failed, calls the failure hook the first time, and wakes
     /// blocked appliers. Returns `error`, or the page corruption that caused it.
     pub(crate) fn fail(&self, error: Error) -> Error {
-        let error = self.pages.explain(&self.path, error);
+        let error = self.explain(error);
         let mut failure = self.failure.lock();
         if failure.error.is_none() {
             tracing::error!(%error, "the state cannot go on; the node must stop");

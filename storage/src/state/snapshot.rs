@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Numbers are little endian. The trailer repeats the row counts and holds a checksum over all
-//! records before it; the receiver also recomputes the state hash from the primary rows. Indexes on
+//! records before it; both ends also recompute the state hash from the primary rows. Indexes on
 //! disk travel too, packed as they are: sorted rows go into redb several times faster than rebuilt
 //! ones. A receiver of another release skips indexes that it does not know, and makes those that the
 //! sender did not have. It decodes every row before it takes any: a table or a version of rows that
@@ -22,9 +22,11 @@ use std::sync::Arc;
 use crate::db::blobs::{self, BlobReader, BlobReceiver};
 use crate::db::hash::row_hash;
 use crate::db::open_file::OpenFile;
+use crate::disk::Disk as _;
 use bytes::{BufMut, Bytes};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
+use firstcome_fault::{Bug, armed};
 use redb::{Database, ReadTransaction, ReadableDatabase, TableError, WriteTransaction};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
@@ -78,10 +80,22 @@ pub struct SnapshotReader {
     /// The table being read, and the last key sent of it; `None` when all are done.
     position: Option<Position>,
     ended: bool,
+    /// The sum of the hashes of the primary rows so far.
+    hash: u128,
+    scratch: Vec<u8>,
+    on_error: OnError,
 }
 
+/// Tells the state that its file cannot be read, and returns the error to report.
+type OnError = Box<dyn Fn(Error) -> Error + Send + Sync>;
+
 impl SnapshotReader {
-    pub(crate) fn open(db: Arc<OpenFile>, path: &Path, meta: &StateMeta) -> Result<Self, Error> {
+    pub(crate) fn open(
+        db: Arc<OpenFile>,
+        path: &Path,
+        meta: &StateMeta,
+        on_error: OnError,
+    ) -> Result<Self, Error> {
         let txn = db.begin_read().map_err(|error| redb_error(path, error))?;
         Ok(Self {
             blobs: db.blobs.reader()?,
@@ -95,6 +109,9 @@ impl SnapshotReader {
             rows: BTreeMap::new(),
             position: table::all().find(|table| table.is_stored()).map(|table| (table, None)),
             ended: false,
+            hash: 0,
+            scratch: Vec::new(),
+            on_error,
         })
     }
 
@@ -103,8 +120,13 @@ impl SnapshotReader {
         &self.applied
     }
 
-    /// The next chunk of at most about 1 MiB; `None` at the end.
+    /// The next chunk of at most about 1 MiB; `None` at the end. If the rows do not add up to the
+    /// state hash, it fails instead of sending the trailer. Any error poisons the state.
     pub fn next_chunk(&mut self) -> Result<Option<Bytes>, Error> {
+        self.read_chunk().map_err(&self.on_error)
+    }
+
+    fn read_chunk(&mut self) -> Result<Option<Bytes>, Error> {
         if self.ended {
             return Ok(None);
         }
@@ -122,6 +144,9 @@ impl SnapshotReader {
         }
         self.checksum.update(chunk.get(HEAD_BYTES..).unwrap_or_default());
         if self.position.is_none() {
+            if self.hash != self.meta.hash && !armed(Bug::SnapshotSentUnchecked) {
+                return Err(Error::corrupt(&self.path, "its rows do not match its state hash"));
+            }
             let trailer = Trailer {
                 rows: self.rows.clone(),
                 hash: self.meta.hash,
@@ -160,11 +185,13 @@ impl SnapshotReader {
         };
         for row in range.map_err(|error| redb_error(&self.path, error))? {
             let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;
-            if table::has_blobs(table.id) {
-                let row = self.blobs.get(table.id, key.value(), value.value())?;
-                put_row(chunk, table, key.value(), &row);
-            } else {
-                put_row(chunk, table, key.value(), value.value());
+            let blob = || self.blobs.get(table.id, key.value(), value.value());
+            let blob = table::has_blobs(table.id).then(blob).transpose()?;
+            let row = blob.as_deref().unwrap_or_else(|| value.value());
+            put_row(chunk, table, key.value(), row);
+            if table.is_primary() {
+                self.hash =
+                    self.hash.wrapping_add(row_hash(&mut self.scratch, table.id, key.value(), row));
             }
             sent += 1;
             if chunk.len() >= CHUNK_BYTES {
@@ -416,13 +443,10 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Verifies the received snapshot as a whole, and makes its file durable, still under its
-    /// temporary name.
-    pub(crate) fn finish(mut self) -> Result<(Database, StateMeta, NewState), Error> {
+    /// Verifies the received snapshot as a whole: its checksum, its row counts and its state hash.
+    pub fn verify(&self) -> Result<(), Error> {
         let wrong = |detail: &str| Error::corrupt(&self.path, format!("snapshot: {detail}"));
-        let (Some(txn), Some(meta), Some(trailer)) =
-            (self.txn.take(), self.meta.take(), self.trailer.take())
-        else {
+        let (Some(_), Some(meta), Some(trailer)) = (&self.txn, &self.meta, &self.trailer) else {
             return Err(wrong("it is not complete"));
         };
         if trailer.checksum != self.checksum.digest128() {
@@ -440,6 +464,13 @@ impl SnapshotWriter {
         if trailer.hash != self.hash || meta.hash != self.hash {
             return Err(wrong("its state hash does not match"));
         }
+        Ok(())
+    }
+
+    /// Verifies the snapshot, and makes its file durable, still under its temporary name.
+    pub(crate) fn finish(mut self) -> Result<(Database, StateMeta, NewState), Error> {
+        self.verify()?;
+        let (txn, meta) = self.txn.take().zip(self.meta.take()).expect("it is complete");
         put_meta(&txn, &self.path, &meta)?;
         txn.commit().map_err(|error| redb_error(&self.path, error))?;
         Ok((self.db, meta, self.file))

@@ -11,6 +11,7 @@ mod apply;
 mod blobs;
 mod checking;
 mod crash;
+mod damage;
 mod directory;
 mod failing;
 mod golden;

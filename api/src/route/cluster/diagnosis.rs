@@ -2,7 +2,7 @@
 //!
 //! Alarms and the diagnosis accept the master key, so that root can read them on a host without a login.
 
-use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
+use firstcome_api_types::diagnosis::{DiagnosisBody, DiskBody, DumpBody};
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_services::{advice, alarm, connection, names};
@@ -39,14 +39,16 @@ async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
     let (node, options) = (&call.app.node, &call.app.options);
-    let (cluster, differences, findings, on_names) = tokio::join!(
+    let (cluster, disks, differences, findings, on_names) = tokio::join!(
         node.poll_members(),
+        node.poll_disks(),
         connection::differences(node),
         Box::pin(names::check_now(&options.site, node)),
         Box::pin(names::advice(&options.site, node)),
     );
     let mut alarms = alarm::raised(node, &cluster, call.now());
     let mut advice = advice::on_cluster(&cluster);
+    advice.extend(advice::on_repair(&cluster, &disks));
     if let Some(findings) = findings {
         alarm::apply_probe(&mut alarms, node, &findings);
         advice.extend(findings.advice);
@@ -64,6 +66,14 @@ async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
         alarms,
         advice,
         checklist,
+        disks: disks
+            .into_iter()
+            .map(|(node, it)| DiskBody {
+                node,
+                scrubbed_at: it.scrubbed_at.map(rfc3339::format),
+                repaired_at: it.repaired_at.map(rfc3339::format),
+            })
+            .collect(),
         links: cluster.links().map(link_body).collect(),
         leader_changes: cluster.leader_changes.iter().map(leader_change_body).collect(),
     };

@@ -9,6 +9,7 @@ use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
+use firstcome_domain::kernel::version::Level;
 use firstcome_raft::cluster_at;
 use firstcome_services::names::{BrowserPorts, addresses_of};
 use firstcome_storage::DataDir;
@@ -175,6 +176,7 @@ async fn install(
         settings.set("node.data_dir", &dir.to_string_lossy());
     } else {
         paths.require_no_data()?;
+        settings = settings.with_repair(Level::KNOWN);
     }
     let kept = kept.map(|(name, _)| name);
     let settings = settings.with_backups(&paths.backup_dir());

@@ -119,6 +119,8 @@ pub enum AutomaticChange {
     RemoveDeadLearner(u64),
     /// A member was started with another address.
     Move(u64),
+    /// A member has found its data damaged, and will join again under a new id.
+    RemoveDamaged(u64),
 }
 
 /// Records a cluster operation in the audit log before it is carried out. Membership and leadership

@@ -109,6 +109,12 @@ impl Rule for AddressExport {
 }
 
 impl Rule for ClusterChange {
+    fn since(&self) -> Level {
+        let is_repair =
+            matches!(self.request, ClusterRequest::Automatic(AutomaticChange::RemoveDamaged(_)));
+        Feature::SelfRepair.level_if(is_repair)
+    }
+
     fn needs(&self) -> Needs {
         if matches!(self.request, ClusterRequest::Automatic(_)) {
             Needs::Node
@@ -138,6 +144,7 @@ impl Rule for ClusterChange {
                 AutomaticChange::Join { id, name } => format!("let {name} join as member {id}"),
                 AutomaticChange::Promote(id) => format!("promote member {id}"),
                 AutomaticChange::RemoveDeadLearner(id) => format!("remove dead learner {id}"),
+                AutomaticChange::RemoveDamaged(id) => format!("remove damaged member {id}"),
                 AutomaticChange::Move(id) => format!("change the address of member {id}"),
             },
         }))

@@ -180,6 +180,11 @@ features! {
     /// Products are found by their SKU, and transactions by the revision that recorded them.
     IntegrationFilters,
     ;
+    SIXTH:
+    /// New hosts get the setting `storage.repair`, and the audit log names members that were removed
+    /// for a repair.
+    SelfRepair,
+    ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.
     #[cfg(feature = "next")]

@@ -31,8 +31,10 @@ impl Level {
     pub const FOURTH: Self = Self(4);
     /// The level of release 0.5.0.
     pub const FIFTH: Self = Self(5);
+    /// The level of release 0.6.0.
+    pub const SIXTH: Self = Self(6);
     /// The highest level of this release.
-    pub const NEWEST: Self = Self::FIFTH;
+    pub const NEWEST: Self = Self::SIXTH;
     /// The highest level that this build knows: one above the newest if it simulates a later
     /// release.
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });

@@ -51,6 +51,7 @@ impl Rule for OrderCreate {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
+        crate::seeded::values::assert_quantities(self.lines.iter().map(|line| line.quantity));
         create(draft, user(actor)?, self)
     }
 }

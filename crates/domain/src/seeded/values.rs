@@ -38,3 +38,8 @@ pub(crate) fn reorder<T>(rows: &mut [T]) {
 pub(crate) fn parent_sale<T>(parent: Option<T>) -> Option<T> {
     parent.filter(|_| !armed(Bug::LimitPerVariant))
 }
+
+/// Panics at an order line of seven units if [`Bug::RuleAssertionFails`] is armed.
+pub(crate) fn assert_quantities(mut quantities: impl Iterator<Item = u32>) {
+    assert!(!(quantities.any(|it| it == 7) && armed(Bug::RuleAssertionFails)), "seven units");
+}

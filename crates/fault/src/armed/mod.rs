@@ -10,7 +10,7 @@ mod points;
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::Bug;
@@ -26,14 +26,14 @@ pub(crate) const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
 /// Where all randomness of the volatile disk comes from; 0 if absent.
 const SEED_VARIABLE: &str = "FIRSTCOME_FAULT_SEED";
 
-/// One bit per bug.
-static BUGS: OnceLock<AtomicU64> = OnceLock::new();
+/// Whether each bug is armed, in the order of `Bug::ALL`.
+static BUGS: OnceLock<Vec<AtomicBool>> = OnceLock::new();
 /// How often an armed bug was asked for.
 static BUGS_FIRED: [AtomicU64; Bug::ALL.len()] = [const { AtomicU64::new(0) }; Bug::ALL.len()];
 
 /// Checks whether this deliberate bug is enabled, and if so counts it as fired.
 pub(crate) fn armed(bug: Bug) -> bool {
-    let is_armed = bugs().load(Ordering::Relaxed) & bit(bug) != 0;
+    let is_armed = switch(bug).load(Ordering::Relaxed);
     if is_armed && let Some(fired) = BUGS_FIRED.get(bug as usize) {
         fired.fetch_add(1, Ordering::Relaxed);
     }
@@ -60,40 +60,31 @@ pub fn shuffle<T>(items: &mut [T]) {
     }
 }
 
-const fn bit(bug: Bug) -> u64 {
-    1 << bug as u64
+/// Returns the switch of a bug, which the environment sets first. Panics on an unknown bug name there.
+fn switch(bug: Bug) -> &'static AtomicBool {
+    let all = BUGS.get_or_init(|| {
+        let named = named_bugs().unwrap_or_else(|wrong| panic!("{wrong}"));
+        Bug::ALL.iter().map(|(_, bug)| named.contains(bug).into()).collect()
+    });
+    &all[bug as usize]
 }
 
-/// Returns the bit set of enabled bugs, initialized from the environment. Panics on an unknown bug
-/// name.
-fn bugs() -> &'static AtomicU64 {
-    BUGS.get_or_init(|| match named_bugs() {
-        Ok(bits) => AtomicU64::new(bits),
-        Err(wrong) => panic!("{wrong}"),
-    })
-}
-
-fn named_bugs() -> Result<u64, String> {
+fn named_bugs() -> Result<Vec<Bug>, String> {
     let text = std::env::var(BUG_VARIABLE).unwrap_or_default();
     let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
-    names.map(Bug::named).try_fold(0, |bits, bug| Ok(bits | bit(bug?))).map_err(|wrong: String| {
+    names.map(Bug::named).collect::<Result<_, _>>().map_err(|wrong: String| {
         format!("{BUG_VARIABLE}: {wrong}; name seeded bugs with commas between, or unset it")
     })
 }
 
 /// Arms or disarms a bug.
 fn set_bug(bug: Bug, on: bool) {
-    if on {
-        bugs().fetch_or(bit(bug), Ordering::Relaxed);
-    } else {
-        bugs().fetch_and(!bit(bug), Ordering::Relaxed);
-    }
+    switch(bug).store(on, Ordering::Relaxed);
 }
 
 /// Returns the name of each enabled deliberate bug, with how often it has fired.
 fn armed_bugs() -> Vec<(&'static str, u64)> {
-    let bits = bugs().load(Ordering::Relaxed);
-    let armed = Bug::ALL.iter().filter(|(_, bug)| bits & bit(*bug) != 0);
+    let armed = Bug::ALL.iter().filter(|(_, bug)| switch(*bug).load(Ordering::Relaxed));
     let fired = |bug: Bug| BUGS_FIRED.get(bug as usize).map_or(0, |n| n.load(Ordering::Relaxed));
     armed.map(|(name, bug)| (*name, fired(*bug))).collect()
 }
@@ -118,9 +109,9 @@ mod tests {
     }
 
     #[test]
-    fn every_bug_has_a_bit_and_a_name_of_its_own() {
-        assert!(Bug::ALL.len() <= 64);
-        for (name, bug) in Bug::ALL {
+    fn every_bug_has_a_switch_and_a_name_of_its_own() {
+        for (at, (name, bug)) in Bug::ALL.iter().enumerate() {
+            assert_eq!(*bug as usize, at, "{name}");
             assert!(Bug::named(name) == Ok(*bug) && bug.name() == *name);
         }
         let wrong = Bug::named("oversell").unwrap_err();

@@ -13,6 +13,11 @@ mail-outage-intro = Der Knoten { $node } von { $shop } kann nicht verkaufen (Sta
 mail-outage-outro = Den aktuellen Stand zeigt „sudo firstcome doctor“ auf jedem Server. Dieser Knoten sendet höchstens eine solche E-Mail am Tag und keine Entwarnung.
 
 alarm-cloned = Dieser Rechner ist die Kopie eines laufenden Servers
+alarm-stale_data = Der Shop ist geschlossen, weil seine Daten veraltet sind
+alarm-data_conflict = Ein Knoten hat Änderungen bestätigt, die den anderen fehlen
+alarm-data_damaged = Ein Knoten hat beschädigte Daten gefunden
+alarm-command_skipped = Eine Anfrage wurde wegen eines Programmfehlers übersprungen
+alarm-backup_damaged = Eine beschädigte Sicherung wurde verworfen
 alarm-no_quorum = Ein Knoten hat keinen Leader und kann nicht verkaufen
 alarm-hash_mismatch = Die Knoten haben unterschiedliche Daten
 alarm-restored = Der Shop ist nach einer Wiederherstellung geschlossen

@@ -13,6 +13,11 @@ mail-outage-intro = The node { $node } of { $shop } could not sell on { $at }. O
 mail-outage-outro = To see how things stand now, run “sudo firstcome doctor” on each host. This node sends at most one such mail a day, and no all-clear.
 
 alarm-cloned = This machine is a copy of a running host
+alarm-stale_data = The shop is closed because its data is out of date
+alarm-data_conflict = A node has confirmed changes that the others have lost
+alarm-data_damaged = A node has found damaged data
+alarm-command_skipped = A request was skipped because of a bug
+alarm-backup_damaged = A damaged backup was discarded
 alarm-no_quorum = A node has no leader and cannot sell
 alarm-hash_mismatch = The nodes hold different data
 alarm-restored = The shop is closed after a restore

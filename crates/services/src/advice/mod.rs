@@ -5,8 +5,10 @@
 
 pub mod checklist;
 
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Status;
-use firstcome_raft::ClusterStatus;
+use firstcome_raft::{ClusterStatus, DiskReport};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
 /// How many paid orders are searched for test orders. Tests precede real orders, so the oldest are
@@ -24,6 +26,19 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
         _ => {}
     }
     advice
+}
+
+/// Recommends `storage.repair` to the members that could use it. Until the upgrade is finalized, the
+/// setting would keep a node from going back.
+pub fn on_repair(cluster: &ClusterStatus, disks: &[(String, DiskReport)]) -> Option<String> {
+    let without = disks.iter().filter(|(_, it)| it.repairs == Some(false));
+    let names = without.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
+    let is_useful = cluster.quorum().voters >= 3 && Level(cluster.level).has(Feature::SelfRepair);
+    (is_useful && !names.is_empty()).then(|| {
+        format!(
+            "Set storage.repair = true on {names}, so that a node with damaged data repairs itself."
+        )
+    })
 }
 
 /// Returns a warning if a production shop has sandbox-paid orders waiting to be shipped.

@@ -175,9 +175,14 @@ pub(crate) fn runs_effects(node: &Node) -> bool {
     node.is_leader() && !is_on_hold(node)
 }
 
+/// Returns whether the shop is closed, because it was restored or its data is out of date.
+pub(crate) fn is_on_hold(node: &Node) -> bool {
+    node.is_stale() || is_restored(node)
+}
+
 /// Whether the shop was restored, and no operator has opened it yet. Also true if the state cannot
 /// be read.
-pub(crate) fn is_on_hold(node: &Node) -> bool {
+fn is_restored(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }
 
@@ -185,7 +190,7 @@ pub(crate) fn is_on_hold(node: &Node) -> bool {
 /// allowed only if it is the real shop and not a copy.
 pub(crate) fn may_mail_alarms(node: &Node) -> bool {
     let purpose = || node.read(|rows| rows.get::<RestorePurpose>(())).ok().flatten();
-    !is_on_hold(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)
+    !is_restored(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)
 }
 
 const fn by_staff(action: Action) -> Command {

@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
-use firstcome_raft::status::{CLOCK_UNDECIDED, CLONED};
+use firstcome_raft::status::{
+    CLOCK_UNDECIDED, CLONED, COMMAND_SKIPPED, DATA_CONFLICT, DATA_DAMAGED, STALE_DATA,
+};
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
 use firstcome_storage::query::ReadView;
 
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
-use crate::backup::BACKUP_FAILED;
+use crate::backup::{BACKUP_DAMAGED, BACKUP_FAILED};
 use crate::names::NAME_UNREACHABLE;
 use crate::reminders::REMINDERS_LATE;
 use crate::{acme, draws, mail, names, payment, webhook};
@@ -73,6 +75,27 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Condition(CLONED),
         remedy: "Stop this copy. To add its machine to the shop, move its data and settings away, and run `firstcome join`",
         page: "/manual/runbook/cloned-host",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: STALE_DATA,
+        test: Test::Condition(STALE_DATA),
+        remedy: "Restore the newest backup, or give up what is missing with `firstcome recover`",
+        page: "/manual/runbook/stale-data",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: DATA_CONFLICT,
+        test: Test::Condition(DATA_CONFLICT),
+        remedy: "Keep that node's data, pause the sales, and compare the orders of both sides",
+        page: "/manual/runbook/stale-data",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: DATA_DAMAGED,
+        test: Test::Condition(DATA_DAMAGED),
+        remedy: "Keep the other nodes running, and check that host's disk. Replace the node's data unless it repairs itself; if no majority can return, use `firstcome recover`",
+        page: "/manual/runbook/damaged-data",
         mail_after: AT_ONCE,
     },
     Check {
@@ -251,6 +274,20 @@ pub(super) const CHECKS: &[Check] = &[
         }),
         remedy: "Read its last log line before each start",
         page: "/manual/runbook/restart-loop",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: COMMAND_SKIPPED,
+        test: Test::Condition(COMMAND_SKIPPED),
+        remedy: "Take a backup, and report the bug with the node's log",
+        page: "/manual/runbook/restart-loop",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: BACKUP_DAMAGED,
+        test: Test::Condition(BACKUP_DAMAGED),
+        remedy: "Check the disks of that host; the older backups are kept",
+        page: "/manual/runbook/backups-fail",
         mail_after: AT_ONCE,
     },
     Check {

@@ -6,11 +6,13 @@
 //! - `checks`, `network`: the tests that raise them
 //! - `notifier`: the leader has them mailed through the outbox
 //! - `outage`: a node mails by itself when the outbox cannot work
+//! - `repair`: a node that has repaired itself has that mailed
 
 mod checks;
 mod network;
 mod notifier;
 mod outage;
+mod repair;
 
 use std::time::Duration;
 
@@ -26,6 +28,7 @@ use prometheus_client::registry::Registry;
 use self::checks::{CHECKS, Check, RowsTest, Test};
 pub(crate) use self::notifier::mail_alarms;
 pub(crate) use self::outage::OutageMail;
+pub(crate) use self::repair::report_repair;
 use crate::names::{self, Findings, NAME_UNREACHABLE};
 
 /// This many starts in a short time, with no orderly stop between them, are a loop.

@@ -45,6 +45,7 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
         let can_mail = node.level().has(Feature::AlarmMail)
             && mailer.has_transport()
             && may_mail_alarms(&node)
+            && !node.is_stale()
             && node.read(has_admin).unwrap_or(false);
         if !can_mail || !node.is_leader() {
             history = History::default();

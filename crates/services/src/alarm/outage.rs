@@ -26,6 +26,9 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after an attempt that reached no admin.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
+/// A node that has lost its files and still runs after this long may hold the last copy.
+const WITHDRAWAL_TIME: Duration = Duration::from_secs(10);
+
 /// The worker that mails the admins directly during an outage.
 pub(crate) struct OutageMail {
     node: Node,
@@ -61,7 +64,8 @@ impl OutageMail {
             }
             // A time far in the future came from a wrong clock, and must not silence this node.
             let is_recent = |at: Millis| (now.get() - at.get()).abs() < REPEAT_AFTER_MS;
-            if (had_leader_at.elapsed() < RESTART_TIME && !self.is_outbox_stopped(&cluster))
+            let patience = if self.node.has_withdrawn() { WITHDRAWAL_TIME } else { RESTART_TIME };
+            if (had_leader_at.elapsed() < patience && !self.is_outbox_stopped(&cluster))
                 || mailed_at.is_some_and(is_recent)
                 || !may_mail_alarms(&self.node)
             {
@@ -75,12 +79,14 @@ impl OutageMail {
         }
     }
 
-    /// Returns whether this node cannot write to the outbox because it is a clone, or a leader
-    /// whose state hash is disputed. An ordinary restart causes neither.
+    /// Returns whether this node cannot write to the outbox because it is a clone, has outdated
+    /// data, or leads while its state hash is disputed. An ordinary restart causes none of these.
     fn is_outbox_stopped(&self, cluster: &ClusterStatus) -> bool {
         cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
             let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);
-            own.conditions.contains_key(CLONED) || (is_disputed && self.node.is_leader())
+            own.conditions.contains_key(CLONED)
+                || self.node.is_stale()
+                || (is_disputed && self.node.is_leader())
         })
     }
 

@@ -5,6 +5,9 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use firstcome_storage::{Disk as _, Error, RealDisk};
+use xxhash_rust::xxh3::Xxh3;
+
 use super::{Chunks, run_blocking};
 
 /// Old backups are deleted when free space is within this distance of the reserve, so that other
@@ -29,7 +32,7 @@ impl Directory {
     }
 
     /// Writes a node's backup atomically to the file `name`. Fails if that would leave less free
-    /// space than the reserve.
+    /// space than the reserve, or if the file does not read back as it was written.
     pub(super) async fn put(&self, node: &str, name: &str, backup: Chunks) -> io::Result<()> {
         let Self { path: dir, reserve } = self.clone();
         // Always the same name, so that a partial file left by a crash is overwritten.
@@ -41,6 +44,7 @@ impl Directory {
                 let mut options = File::options();
                 let mut file =
                     options.write(true).create(true).truncate(true).mode(0o600).open(&part)?;
+                let mut checksum = Xxh3::new();
                 for bytes in backup {
                     let bytes = bytes?;
                     let left = free_bytes(&dir)?.saturating_sub(bytes.len() as u64);
@@ -50,8 +54,10 @@ impl Directory {
                         ));
                     }
                     file.write_all(&bytes)?;
+                    checksum.update(&bytes);
                 }
-                file.sync_all()
+                file.sync_all()?;
+                read_back(&part, checksum.digest())
             };
             write().inspect_err(|_| drop(fs::remove_file(&part)))?;
             fs::rename(&part, whole)?;
@@ -93,7 +99,42 @@ impl Directory {
     }
 }
 
+/// Reads a file past the kernel's cache, and fails unless it has this checksum.
+fn read_back(path: &Path, expected: u64) -> io::Result<()> {
+    let file = RealDisk.open_read_only(path)?;
+    let (len, mut checksum, mut part) = (file.len()?, Xxh3::new(), vec![0; 1 << 20]);
+    file.evict(0, len);
+    for at in (0..len).step_by(part.len()) {
+        part.truncate(usize::try_from(len - at).unwrap_or(usize::MAX));
+        file.read_at(at, &mut part)?;
+        checksum.update(&part);
+    }
+    if checksum.digest() == expected {
+        return Ok(());
+    }
+    let detail = "it does not read back as it was written".to_owned();
+    Err(io::Error::other(Error::Corrupt { path: path.to_owned(), detail }))
+}
+
 fn free_bytes(dir: &Path) -> io::Result<u64> {
     let disk = rustix::fs::statvfs(dir)?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_backup_that_changes_on_its_disk_is_not_kept() {
+        let here = tempfile::tempdir().unwrap();
+        let part = here.path().join("n1.part");
+        let damage =
+            std::iter::once_with(move || fs::write(part, "fir5t").map(|()| b"second".to_vec()));
+        let chunks = Box::new(std::iter::once(Ok(b"first".to_vec())).chain(damage));
+        let directory = Directory::new(here.path(), 0);
+        let error = directory.put("n1", "n1.backup", chunks).await.unwrap_err();
+        assert!(error.to_string().contains("does not read back"), "{error}");
+        assert!(directory.list().await.unwrap().is_empty());
+    }
 }

@@ -34,6 +34,9 @@ use crate::outbound::check::TestFailure;
 /// The condition of a node whose latest attempt at a backup has failed.
 pub(crate) const BACKUP_FAILED: &str = "backup_failed";
 
+/// The condition of a node whose latest backup was discarded, because it was not intact.
+pub(crate) const BACKUP_DAMAGED: &str = "backup_damaged";
+
 /// The bytes of a backup. Reading them blocks.
 type Chunks = Box<dyn Iterator<Item = io::Result<Vec<u8>>> + Send>;
 
@@ -130,6 +133,10 @@ impl Backups {
             notes.backup_at = served().filter_map(|it| it.made_at).max();
             notes.backup_stale_at = served().map(|it| it.stale_at).min();
         });
+        node.set_condition(
+            BACKUP_DAMAGED,
+            served().filter(|it| it.is_damaged).find_map(|it| it.failure.clone()),
+        );
         node.set_condition(BACKUP_FAILED, served().find_map(|it| it.failure.clone()));
     }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{Millis, View as _};
 use firstcome_raft::Node;
+use firstcome_storage::Error;
 use tokio::time::timeout;
 
 use super::BackupOptions;
@@ -31,6 +32,8 @@ pub(super) struct Progress {
     pub(super) due_at: Instant,
     /// Why the latest attempt has failed.
     pub(super) failure: Option<String>,
+    /// Whether it has failed because the backup was not intact.
+    pub(super) is_damaged: bool,
     /// Whether the destination is on another machine.
     pub(super) is_remote: bool,
 }
@@ -60,11 +63,9 @@ impl Schedule<'_> {
             report(&progress);
             // Without a leader nothing changes, and saving the same state again would make it look new.
             let is_saved = !node.can_sell() && saved_time == Some(node.applied().now);
-            if !is_saved
-                && self.is_due(&progress)
-                && Instant::now() >= retry_at
-                && self.may_back_up().await
-            {
+            // A node that has lost its files may hold the last copy, so it does not wait for its turn.
+            let is_due = self.is_due(&progress) || node.has_withdrawn();
+            if !is_saved && is_due && Instant::now() >= retry_at && self.may_back_up().await {
                 self.make_room(true).await;
                 match self.save(&progress, &report).await {
                     Ok(saved) => {
@@ -79,6 +80,10 @@ impl Schedule<'_> {
                         let hint = (error.kind() == io::ErrorKind::ReadOnlyFilesystem)
                             .then_some("under systemd, add the directory to ReadWritePaths");
                         tracing::error!(%error, hint, "cannot make a backup in {store}");
+                        progress.is_damaged = error
+                            .get_ref()
+                            .and_then(|it| it.downcast_ref())
+                            .is_some_and(|it| matches!(it, Error::Corrupt { .. }));
                         progress.failure =
                             Some(format!("cannot make a backup in {store}: {error}"));
                         report(&progress);
@@ -127,7 +132,7 @@ impl Schedule<'_> {
         };
         let stale_at = made_at.unwrap_or(now).plus(millis(every.saturating_mul(2)));
         let due_at = due_at.unwrap_or_else(Instant::now);
-        Progress { made_at, stale_at, due_at, failure: None, is_remote }
+        Progress { made_at, stale_at, due_at, failure: None, is_damaged: false, is_remote }
     }
 
     /// Returns whether a backup is due by the monotonic clock or by log time, which jumps when a
@@ -138,9 +143,9 @@ impl Schedule<'_> {
     }
 
     /// Returns whether this node may make a backup now, and waits for it to catch up if necessary.
-    /// A leader with followers may not. Nor may a suspected clone, or a member that has no data or
-    /// cannot catch up, because its backup would count as fresh and displace a good one. Without a
-    /// leader, catching up is not required.
+    /// A leader with followers may not. Nor may a suspected clone, or a member that has no current
+    /// data or cannot catch up, because its backup would count as fresh and displace a good one.
+    /// Without a leader, catching up is not required.
     async fn may_back_up(&self) -> bool {
         let node = self.node;
         let leads_others =
@@ -148,6 +153,7 @@ impl Schedule<'_> {
         let has_rows = || matches!(node.read(|rows| rows.get::<Keyring>(())), Ok(Some(_)));
         !leads_others
             && !node.may_be_clone()
+            && !node.is_stale()
             && (node.leader_name().is_none() || node.linearize().await.is_ok())
             && has_rows()
     }

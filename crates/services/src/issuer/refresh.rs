@@ -13,6 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use firstcome_storage::checked_json;
+use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -175,6 +177,10 @@ impl KeyCache {
     /// Loads the issuer's keys from the cache file of an earlier run, if that exists and is valid.
     fn restore(&self, issuer: &Issuer) {
         let Ok(bytes) = read_key_set(&self.file) else { return };
+        if checked_json::decode::<Value>(&bytes).is_none() {
+            tracing::warn!(file = %self.file.display(), "ignoring cached keys that are damaged");
+            return;
+        }
         match IssuerKeys::parse_jwks(&bytes, &issuer.options.algorithms) {
             Ok(ring) => issuer.replace(ring),
             Err(error) => {
@@ -186,12 +192,13 @@ impl KeyCache {
 
     /// Replaces the file atomically, unless it already has this content.
     fn save(&self, bytes: &[u8]) -> io::Result<()> {
+        let bytes = checked_json::encode(&serde_json::from_slice::<Value>(bytes)?);
         if read_key_set(&self.file).is_ok_and(|old| old == bytes) {
             return Ok(());
         }
         let new = self.file.with_extension("new");
         let mut file = File::create(&new)?;
-        file.write_all(bytes)?;
+        file.write_all(&bytes)?;
         file.sync_all()?;
         fs::rename(&new, &self.file)
     }

@@ -72,6 +72,7 @@ impl Server {
     /// Calls the server as node 2, expecting it to be node `to`.
     async fn call(&self, keys: PeerKeys, to: u64) -> io::Result<Connection> {
         let dialer = Dialer {
+            memory: std::sync::Weak::new(),
             cluster_uuid: self.node.cluster_uuid().to_owned(),
             incarnation: 0,
             node_id: 2,

@@ -20,6 +20,8 @@ use crate::core::options::Peer;
 use crate::format::entry::Entry;
 use crate::format::stored::LogId;
 use crate::format::types::Payload;
+use crate::interface::fatal::DamageKind;
+use crate::recovery::damage::{DamageRecord, Stage};
 use crate::recovery::offline::{self, OfflineNode, undecodable};
 use crate::store::state_machine::meta_of;
 
@@ -47,6 +49,9 @@ pub struct Survivor {
     pub members: BTreeMap<u64, Peer>,
     /// The voters among them; two sets while they change.
     pub voters: Vec<BTreeSet<u64>>,
+    /// What it has found wrong with its data, if anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<DamageKind>,
 }
 
 impl Survivor {
@@ -86,26 +91,58 @@ impl Survivor {
             log_time_ms,
             members: peers.collect(),
             voters: members.get_joint_config().clone(),
+            damage: DamageRecord::read(dir.disk(), dir.path())?
+                .filter(|it| it.stage != Stage::Joining)
+                .map(|it| it.kind),
         })
     }
 
     /// Returns the survivor with the most advanced log, as an election would choose. The order of
     /// `survivors` does not matter, so that every machine chooses the same. Fails if none has data,
-    /// their histories differ, one is inactive, or they still form a majority.
-    pub fn choose(survivors: &[Self]) -> Result<&Self, Unrecoverable> {
-        let best = survivors.iter().filter(|it| !it.voters.is_empty());
+    /// their histories differ, one is inactive, or they still form a majority. Damaged
+    /// survivors never count towards that, and are chosen only if `uses_damaged`.
+    pub fn choose(survivors: &[Self], uses_damaged: bool) -> Result<&Self, Unrecoverable> {
+        let is_damaged =
+            |it: &Self| matches!(it.damage, Some(DamageKind::Corrupt | DamageKind::Forgotten));
+        let best = survivors
+            .iter()
+            .filter(|it| !it.voters.is_empty() && (uses_damaged || !is_damaged(it)));
         let best = best.max_by_key(|it| (it.term, it.leader, it.last, it.identity.node_id));
-        let best = best.ok_or(Unrecoverable::NoData)?;
-        for Self { identity, .. } in survivors {
+        let has_damaged = survivors.iter().any(is_damaged);
+        let best = best.ok_or(if has_damaged {
+            Unrecoverable::OnlyDamaged
+        } else {
+            Unrecoverable::NoData
+        })?;
+        for Self { identity, damage, .. } in survivors {
             let name = identity.name.clone();
             if !best.shares_history(identity) {
                 return Err(Unrecoverable::OtherHistory(name, best.identity.name.clone()));
             }
-            if identity.state != IdentityState::Active {
-                return Err(Unrecoverable::Inactive(name));
+            if *damage == Some(DamageKind::Conflict) && survivors.len() > 1 {
+                return Err(Unrecoverable::Conflict(name));
             }
+            let why = match identity.state {
+                IdentityState::Active => continue,
+                IdentityState::Diverged if damage.is_some() => continue,
+                IdentityState::Diverged => {
+                    "has a state hash that differs from the majority's: leave it out"
+                }
+                IdentityState::Removed => "was removed from the cluster: leave it out",
+                IdentityState::Restoring => {
+                    "was interrupted during a restore: leave it out, or restore again"
+                }
+                IdentityState::Recovering => {
+                    "was interrupted during a recovery: leave it out, or repeat that command"
+                }
+            };
+            return Err(Unrecoverable::Inactive(name, why));
         }
-        let ids = survivors.iter().map(|it| it.identity.node_id).collect();
+        let ids = survivors
+            .iter()
+            .filter(|it| it.damage.is_none())
+            .map(|it| it.identity.node_id)
+            .collect();
         if best.voters.iter().all(|set| set.intersection(&ids).count() > set.len() / 2) {
             return Err(Unrecoverable::HasMajority);
         }
@@ -128,11 +165,20 @@ pub enum Unrecoverable {
     #[error("{0} and {1} are of different clusters, or one was recovered already: leave one out")]
     OtherHistory(String, String),
     /// This survivor is not allowed to run.
+    #[error("{0} {1}")]
+    Inactive(String, &'static str),
+    /// All that have data are damaged or out of date.
     #[error(
-        "{0} was removed, has diverged, or its restore or recovery was interrupted: leave it out, or \
-         repeat the interrupted command"
+        "only damaged nodes are in this plan: use a healthy node or a backup, or pass \
+         --use-damaged if there is neither"
     )]
-    Inactive(String),
+    OnlyDamaged,
+    /// This survivor has committed other entries than the rest.
+    #[error(
+        "the confirmed changes of {0} differ from those of the other nodes: decide which to keep, \
+         and plan with {0} alone or without it"
+    )]
+    Conflict(String),
     /// The survivors are a majority, so they can elect a leader themselves.
     #[error("a majority of the voters has survived: start them, and nothing is lost")]
     HasMajority,
@@ -148,6 +194,7 @@ pub fn recover(
 ) -> Result<(), Error> {
     // From here on it applies what may never have been committed: it must not rejoin the others.
     dir.set_identity(Identity { state: IdentityState::Recovering, ..dir.identity().clone() })?;
+    DamageRecord::remove(dir.disk(), dir.path())?;
     let node = OfflineNode::open(dir)?;
     loop {
         let entries = node.log.read(node.next_revision()..u64::MAX, READ_BYTES_MAX)?;

@@ -39,11 +39,12 @@ fn survivor(id: u64, term: u64, last: u64) -> Survivor {
         log_time_ms: 0,
         members: BTreeMap::new(),
         voters: vec![(1..=5).collect()],
+        damage: None,
     }
 }
 
 fn chosen(survivors: &[Survivor]) -> Result<u64, Unrecoverable> {
-    Survivor::choose(survivors).map(|best| best.identity.node_id)
+    Survivor::choose(survivors, false).map(|best| best.identity.node_id)
 }
 
 #[test]

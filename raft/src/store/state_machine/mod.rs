@@ -116,7 +116,7 @@ fn open_snapshot(state: &State, fatal: &FatalErrorSlot) -> io::Result<Snapshot> 
 
 /// Fails as corrupt unless a received snapshot's Raft metadata names the same last log id as its
 /// data. `rows` is the position stored in the data; `None` fails too.
-fn check_head(meta: &types::SnapshotMeta, rows: Option<&Applied>) -> Result<(), Error> {
+pub(crate) fn check_head(meta: &types::SnapshotMeta, rows: Option<&Applied>) -> Result<(), Error> {
     let agrees = match rows {
         Some(rows) => meta_of(rows)?.snapshot_meta().last_log_id == meta.last_log_id,
         None => false,
@@ -139,6 +139,7 @@ impl StateMachine {
         let now = state.applied();
         let meta = meta_of(&now)?;
         applied.advance(now.revision.map_or(0, Revision::get));
+        applied.history.set_last(stored::raft_log_id(meta.last));
         Ok(Self { state, meta, applied, fatal, counters, application })
     }
 
@@ -182,7 +183,7 @@ impl StateMachine {
                     self.meta.node_id_max = self.meta.node_id_max.max(largest);
                     membership = Some(types::StoredMembership::new(Some(entry.log_id), m));
                 }
-                EntryPayload::Blank => {}
+                EntryPayload::Blank => self.applied.history.add_start(entry.log_id),
             }
             responders.push((command.is_some(), responder));
             committed.push(Committed { stamp, command });
@@ -214,8 +215,12 @@ impl StateMachine {
             reach(Point::MembershipSaveAfter);
         }
         if let Some(id) = last {
+            self.applied.history.set_last(last);
             self.applied.advance(id.index);
             self.counters.stages.applied(id.index, began);
+        }
+        if let Some(skipped) = decided.iter().rfind(|it| it.is_skipped()) {
+            self.applied.history.set_skipped(skipped.decided.revision.get());
         }
         let mut decided = decided.into_iter();
         for (is_command, responder) in responders {
@@ -283,6 +288,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         });
         let applied = installed.map_err(|error| self.fail(error))?;
         self.meta = meta_of(&applied).map_err(|error| self.fail(error))?;
+        self.applied.history.set_last(stored::raft_log_id(self.meta.last));
         self.applied.advance(applied.revision.map_or(0, Revision::get));
         tracing::info!(revision = ?applied.revision, "installed a snapshot from the leader");
         Ok(())

@@ -1,4 +1,5 @@
-//! Verifies each page of `state.redb` once per start, before redb sees it.
+//! Verifies each page of a database at its first read after a start, before redb sees it. Later reads
+//! are verified by `disk::watched`.
 //!
 //! redb can only check a whole file that nobody uses, and trusts what it reads otherwise. So the
 //! backend below it keeps the *frontier*: the pages that are not verified yet, but whose parents

@@ -25,6 +25,7 @@ pub(crate) use self::batch::Changes;
 use self::batch::{Batch, BatchFile, Cursor};
 use crate::db::stored::StateMeta;
 use crate::dir::{INDEX_FILE, INDEX_FILE_NEW, LockedDir};
+use crate::disk::Disk as _;
 use crate::error::Error;
 use crate::memory::live_index::LiveIndexes;
 use crate::seeded;

@@ -96,7 +96,8 @@ impl OldShop {
             Connections::Keep => {}
             Connections::Drop => saved.retain(is_safe_for_a_copy),
         }
-        let mut all = settings::of_flags(answers)?.over(saved).over(defaults);
+        let mut all =
+            settings::of_flags(answers)?.over(saved).over(defaults).with_repair(self.level);
         if connections == Connections::Keep {
             all = all.with_backups(backup_dir);
         }

@@ -111,7 +111,9 @@ impl MailWorker {
             if !self.node.is_leader() && has_mail() {
                 bulk_from = Instant::now() + HANDOVER_TIME;
             }
-            let may_send = self.node.is_leader() && may_mail_alarms(&self.node);
+            // A node with outdated data could not record that a mail was sent.
+            let may_send =
+                self.node.is_leader() && !self.node.is_stale() && may_mail_alarms(&self.node);
             if may_send
                 && settling.len() < UNSETTLED_MAX
                 && matches!(self.keyring.follow(), Ok(true))

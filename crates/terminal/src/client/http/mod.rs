@@ -132,11 +132,10 @@ impl Response {
     }
 }
 
-/// Returns whether the route came with this release and has no id in its path, so that only a node
+/// Returns whether the route came after release 0.4.0 and has no id in its path, so that only a node
 /// of an earlier release answers it with 404.
 fn is_new_route(Call { operation, .. }: &Call) -> bool {
-    let previous = Level(Level::NEWEST.0 - 1);
-    operation.missing_feature(previous, |_| false).is_some() && !operation.path.contains('{')
+    operation.missing_feature(Level::FOURTH, |_| false).is_some() && !operation.path.contains('{')
 }
 
 impl Client {

@@ -1,0 +1,22 @@
+//! Starts the program over in the same process, so that a repair needs no supervisor.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::PathBuf;
+use std::process::Command;
+
+use firstcome_terminal::exit::{Exit, leave};
+
+/// Replaces this process by a new run of the same command line. That closes every file and port, and
+/// keeps the process id. If it fails, exits with a code after which a supervisor restarts the node.
+pub(super) fn for_repair(reason: &str) -> ! {
+    tracing::error!("starting over to repair this node: {reason}");
+    // An upgrade may have replaced the file of the running program.
+    let program = std::env::current_exe().ok().filter(|it| it.exists());
+    let mut arguments = std::env::args_os();
+    let error = Command::new(program.unwrap_or_else(|| PathBuf::from("/proc/self/exe")))
+        .arg0(arguments.next().unwrap_or_default())
+        .args(arguments)
+        .exec();
+    tracing::error!(%error, "cannot start over; the next start will repair this node");
+    leave(Exit::Temporary)
+}

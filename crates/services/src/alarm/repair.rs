@@ -1,0 +1,37 @@
+//! Tells the admins that this node has repaired itself. The alarm about its damage may have been too
+//! short for the leader to see. If that was mailed, the rules drop this second mail.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::alarm::command::AlarmReport;
+use firstcome_domain::{Action, Command};
+use firstcome_raft::Node;
+use firstcome_raft::status::DATA_DAMAGED;
+
+use super::Raised;
+use super::checks::CHECKS;
+use crate::mail::Mailer;
+
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// Waits until a repair has finished, queues its mail, and closes it. Never returns.
+pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
+    let check = CHECKS.iter().find(|it| it.name == DATA_DAMAGED).expect("it is in the table");
+    loop {
+        let finished = node.finished_repair();
+        // The mailer needs a moment to follow the connection in the rows that the node has just got.
+        tokio::time::sleep(PERIOD).await;
+        let Some(reason) = finished else { continue };
+        let detail = format!("it has repaired itself, after it found this: {reason}");
+        let text = Raised { check, node: Some(node.name().to_owned()), detail }.to_text();
+        let command = Command::by_node(Action::AlarmReport(AlarmReport::Raised(text)));
+        if mailer.has_transport() && node.propose(command).await.is_err() {
+            continue;
+        }
+        let node = node.clone();
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || node.close_repair()).await {
+            tracing::warn!(%error, "cannot delete the record of a finished repair");
+        }
+    }
+}

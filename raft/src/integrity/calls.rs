@@ -1,0 +1,78 @@
+//! The calls of a damaged node to its peers. They need none of its files.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+
+use crate::core::options::{Options, Peer};
+use crate::interface::fatal::DamageKind;
+use crate::membership::bootstrap;
+use crate::network::protocol::{
+    BootstrapReply, BootstrapRequest, RepairRequest, RepairStep, Roster,
+};
+
+/// How long a node that is about to exit waits for its peers to hear why.
+const REPORT_TIME: Duration = Duration::from_secs(3);
+
+/// Returns where the other nodes may be reached, by the roster and by the settings.
+pub(super) fn addresses(options: &Options, roster: &Roster) -> Vec<String> {
+    let members = roster.members.values().map(|it| (&it.name, &it.peer));
+    let all = members.chain(options.peers.iter().map(|it| (&it.name, &it.peer)));
+    let others = all.filter(|(name, peer)| **name != options.name && **peer != options.peer);
+    let dialled: BTreeSet<_> =
+        others.map(|(name, peer)| options.dial.get(name).unwrap_or(peer)).collect();
+    dialled.into_iter().cloned().collect()
+}
+
+/// What a damaged node tells its peers in each request: who it is, and what is wrong.
+pub(super) struct Call<'a> {
+    pub(super) options: &'a Options,
+    pub(super) roster: &'a Roster,
+    pub(super) damage: Option<(DamageKind, String)>,
+}
+
+impl Call<'_> {
+    async fn send(&self, address: String, step: RepairStep) -> Option<Roster> {
+        let request = BootstrapRequest::Repair(RepairRequest {
+            name: self.options.name.clone(),
+            peer: self.options.peer.clone(),
+            cluster: self.roster.cluster.clone(),
+            node_id: self.roster.node_id,
+            damage: self.damage.clone(),
+            step,
+        });
+        let peer = Peer { name: String::new(), api: String::new(), peer: address };
+        match bootstrap::contact(self.options, &peer, &request).await {
+            Ok(BootstrapReply::Standing(roster)) => Some(roster),
+            reply => {
+                tracing::debug!(
+                    peer = peer.peer,
+                    ?step,
+                    ?reply,
+                    "a peer does not help with the repair"
+                );
+                None
+            }
+        }
+    }
+
+    /// Reports the damage to all peers at once, and returns the members that each of them knows.
+    pub(super) async fn report(&self) -> Vec<Roster> {
+        let send =
+            |address| tokio::time::timeout(REPORT_TIME, self.send(address, RepairStep::Report));
+        let replies = join_all(addresses(self.options, self.roster).into_iter().map(send)).await;
+        replies.into_iter().flatten().flatten().collect()
+    }
+
+    /// Asks the peers in turn for a step of the repair, and returns the first answer that a majority
+    /// has confirmed.
+    pub(super) async fn confirmed(&self, step: RepairStep) -> Option<Roster> {
+        for address in addresses(self.options, self.roster) {
+            if let Some(roster) = self.send(address, step).await {
+                return Some(roster);
+            }
+        }
+        None
+    }
+}

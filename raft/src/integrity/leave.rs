@@ -1,0 +1,159 @@
+//! What a node does once it has failed: it records the damage, tells its peers, and decides between an
+//! exit and a repair. The repair runs in a new process, which has none of the old files open.
+
+use firstcome_storage::dir::{self, IdentityState, quarantine};
+
+use super::calls::Call;
+use crate::core::options::Options;
+use crate::core::{Core, clock};
+use crate::interface::fatal::{DamageKind, exit, storage_exit_code};
+use crate::interface::result::StartError;
+use crate::membership::bootstrap;
+use crate::network::memory::Remembered;
+use crate::network::protocol::Roster;
+use crate::recovery::damage::{DamageRecord, Stage};
+
+/// The least time between two repairs of a node. A disk that fails more often should be replaced.
+const REPAIR_PAUSE_MS: i64 = 24 * 3_600_000;
+
+/// Handles the fatal error of a running node. Returns whether the next start will repair it.
+pub(crate) async fn after_failure(core: &Core) -> bool {
+    let Some((exit_code, reason)) = core.fatal.first() else { return false };
+    let now_ms = core.clock.now().get();
+    if exit_code == exit::REMOVED {
+        return after_removal(&core.options, core.roster(), now_ms).await;
+    }
+    let Some(kind) = core.fatal.damage() else { return false };
+    let record = record(&core.options, (kind, reason), core.roster(), now_ms);
+    // A damaged file is found again at each start, but these kinds may leave no other trace.
+    if kind != DamageKind::Corrupt {
+        save(&core.options, &record);
+        // Earlier releases know only this mark.
+        core.forbid_restart(IdentityState::Diverged);
+    }
+    core.withdraw().await;
+    may_repair(&core.options, &record).await && save(&core.options, &record)
+}
+
+/// Records the damage that made a start fail, if the node may repair it, and then returns
+/// [`StartError::RepairDue`]. Otherwise returns `error` unchanged.
+pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> StartError {
+    let (disk, path) = (&*options.disk, &options.data_dir);
+    let has_wrong_checksum = dir::has_wrong_checksum(disk, path);
+    let identity = dir::read_identity(disk, path).ok().filter(|_| !has_wrong_checksum);
+    let code = match &error {
+        StartError::Storage(error) => storage_exit_code(error),
+        StartError::Failed { code, .. } => *code,
+        StartError::Removed => exit::REMOVED,
+        _ => return error,
+    };
+    let remembered = Remembered::read(disk, path).map(|it| it.roster);
+    let mut roster = remembered.clone().unwrap_or_else(|| configured_roster(options));
+    let remembered_name = roster.node_id.and_then(|id| Some(&roster.members.get(&id)?.name));
+    if identity
+        .as_ref()
+        .map(|it| &it.name)
+        .or(remembered_name)
+        .is_some_and(|it| *it != options.name)
+    {
+        return error;
+    }
+    if let Some(identity) = &identity {
+        roster.cluster = Some((identity.cluster_uuid.clone(), identity.incarnation));
+        roster.node_id = Some(identity.node_id);
+    }
+    // A damaged `node.json` can look like another node's, and deleted files like no node at all.
+    let is_emptied = matches!(error, StartError::Storage(firstcome_storage::Error::Empty { .. }))
+        && remembered.is_some();
+    let is_damage =
+        code == exit::CORRUPT || (code == exit::IDENTITY && has_wrong_checksum) || is_emptied;
+    let is_due = if code == exit::REMOVED {
+        after_removal(options, roster, now_ms(options)).await
+    } else if is_damage && identity.is_none_or(|it| it.state == IdentityState::Active) {
+        let record =
+            record(options, (DamageKind::Corrupt, error.to_string()), roster, now_ms(options));
+        may_repair(options, &record).await && save(options, &record)
+    } else {
+        false
+    };
+    if is_due { StartError::RepairDue(error.to_string()) } else { error }
+}
+
+/// Decides whether a node whose id was removed should join again instead of exiting, and records that.
+/// It should if a repair is under way, or if its disk was set back to a time before its last repair.
+async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
+    if let Ok(Some(record)) = DamageRecord::read(&*options.disk, &options.data_dir)
+        && record.stage == Stage::Joining
+    {
+        let at_ms = now_ms.max(record.at_ms + 1);
+        return save(options, &DamageRecord { stage: Stage::Moving, at_ms, ..record });
+    }
+    if !options.repair {
+        return false;
+    }
+    let known = Call { options, roster: &roster, damage: None }.report().await;
+    let Some(later) = known.into_iter().find(|it| it.node_id > roster.node_id) else {
+        return false;
+    };
+    let reason = "its disk was set back to a time before it last joined the cluster";
+    let record = record(options, (DamageKind::Forgotten, reason.to_owned()), later, now_ms);
+    may_repair(options, &record).await && save(options, &record)
+}
+
+/// Returns whether the node may repair this damage. If not, tells its peers and its log why.
+pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool {
+    let report = async |text: String| {
+        Call { options, roster: &record.roster, damage: Some((record.kind, text)) }.report().await
+    };
+    let can_be_spared = |roster: &Roster| roster.voters.len() >= 3 || roster.is_learner();
+    let is_recent = |at: &i64| now_ms(options).max(record.at_ms) - at < REPAIR_PAUSE_MS;
+    let why_not = if record.kind == DamageKind::Conflict {
+        "it may hold the only copy of those changes"
+    } else if options.peer_keys.has_certificate() {
+        "a new member would need a new certificate file"
+    } else if !options.repair {
+        "storage.repair is off"
+    } else if quarantine::times(&*options.disk, &options.data_dir).iter().any(is_recent) {
+        "it has done so already within a day"
+    } else if can_be_spared(&record.roster)
+        || report(record.reason.clone()).await.iter().any(can_be_spared)
+    {
+        return true;
+    } else {
+        "there are fewer than three voters"
+    };
+    tracing::warn!(
+        "this node does not repair itself, because {why_not}: see `firstcome manual runbook/damaged-data`"
+    );
+    report(format!("{}; it does not repair itself, because {why_not}", record.reason)).await;
+    false
+}
+
+pub(super) fn now_ms(options: &Options) -> i64 {
+    clock::wall_ms().saturating_add(options.clock_offset_ms)
+}
+
+pub(super) fn record(
+    options: &Options,
+    (kind, reason): (DamageKind, String),
+    roster: Roster,
+    at_ms: i64,
+) -> DamageRecord {
+    DamageRecord { name: options.name.clone(), kind, reason, at_ms, roster, stage: Stage::Found }
+}
+
+/// Writes the record to the data directory, and returns whether that succeeded.
+fn save(options: &Options, record: &DamageRecord) -> bool {
+    let saved = record.write(&*options.disk, &options.data_dir);
+    saved.inspect_err(|error| tracing::error!(?error, "cannot record the damage")).is_ok()
+}
+
+/// Returns the nodes of the settings as voters, for a node that remembers no members.
+fn configured_roster(options: &Options) -> Roster {
+    let members = bootstrap::initial_members(options);
+    Roster {
+        voters: members.keys().copied().collect(),
+        members: members.iter().map(|(id, address)| (*id, address.into())).collect(),
+        ..Roster::default()
+    }
+}

@@ -1,0 +1,16 @@
+//! A node checks its data before it uses it, and the node with the fault is the one that leaves.
+//!
+//! - `watch`, `scrub`: find lost and damaged files while the node runs
+//! - `positions`: keeps up the memory by which peers notice that a node has forgotten something
+//! - `stale`: does that for a lone voter, from its backups
+//! - `leave`: what a damaged node does first; `repair`: how it rejoins; `assist`: what its peers do
+//! - `calls`: how it talks to them without Raft
+
+pub(crate) mod assist;
+mod calls;
+pub(crate) mod leave;
+pub(crate) mod positions;
+pub(crate) mod repair;
+pub(crate) mod scrub;
+pub(crate) mod stale;
+pub(crate) mod watch;

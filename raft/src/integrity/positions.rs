@@ -1,0 +1,63 @@
+//! Reports this node's durable position to the other members, and stores what they have reported.
+//! [`crate::network::memory`] explains what for.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_fault::{Bug, armed};
+use firstcome_storage::checked_json;
+
+use crate::core::{Core, files};
+use crate::network::memory::FILE;
+use crate::network::protocol::Request;
+
+const REPORT_PERIOD: Duration = Duration::from_millis(250);
+const SAVE_PERIOD: Duration = Duration::from_millis(500);
+
+/// Sends this node's durable position to all other members whenever it changes. A member that misses
+/// a report gets the position with the next connection.
+pub(crate) async fn report(core: Arc<Core>) {
+    let mut sent = core.memory.own_position();
+    loop {
+        core.next_period(REPORT_PERIOD).await;
+        let position = core.memory.own_position();
+        if std::mem::replace(&mut sent, position) == position {
+            continue;
+        }
+        for (id, address) in core.membership().nodes().filter(|(id, _)| **id != core.id()) {
+            let (control, limit) = (core.pool.control(*id, address), core.options.rpc_timeout);
+            core.pool.spawn(async move { control.call(Request::Position(position), limit).await });
+        }
+    }
+}
+
+/// Keeps `peers.json` up to date. Never returns.
+pub(crate) async fn keep_saved(core: Arc<Core>) {
+    loop {
+        core.next_period(SAVE_PERIOD).await;
+        save(&core).await;
+    }
+}
+
+/// Writes `peers.json` if it differs from what the node knows, which also replaces a damaged file.
+pub(crate) async fn save(core: &Arc<Core>) {
+    let core = Arc::clone(core);
+    let saved = files::spawn_blocking(move || {
+        let (locked, roster) = (core.dir.lock(), core.roster());
+        let Some(dir) = locked.as_ref().filter(|_| !roster.members.is_empty()) else {
+            return Ok(());
+        };
+        let (path, bytes) =
+            (dir.path().join(FILE), checked_json::encode(&core.memory.to_store(roster)));
+        if dir.disk().read(&path).is_ok_and(|old| old == bytes) || core.state.lost_file().is_some()
+        {
+            return Ok(());
+        }
+        dir.disk().replace(&path, &bytes)?;
+        // This sync would hide that seeded bug.
+        if armed(Bug::RenameWithoutDirSync) { Ok(()) } else { dir.disk().sync_dir(dir.path()) }
+    });
+    if let Ok(Err(error)) = saved.await {
+        tracing::debug!(%error, "cannot write {FILE}");
+    }
+}

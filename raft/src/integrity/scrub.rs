@@ -1,0 +1,73 @@
+//! The scrub: reads the node's databases and log from the disk after each start and once a day, to find
+//! damage while other copies are still good. It also deletes the files that old repairs have left.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+use firstcome_storage::dir::quarantine;
+use firstcome_storage::state::Scrub;
+
+use crate::core::{Core, files};
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// The speed of a scrub. It does not disturb a sale, and is enough for 675 GiB a day.
+const BYTES_PER_SECOND: u64 = 8 << 20;
+/// Old files may hold customers who were erased since, so they are kept no longer than backups.
+const QUARANTINE_MS: i64 = 14 * 24 * 3_600_000;
+
+/// Runs a scrub after the start and then at each interval, and deletes expired files of repairs.
+pub(crate) async fn run(core: Arc<Core>) {
+    let every_ms = i64::try_from(core.options.scrub_every.as_millis()).unwrap_or(i64::MAX);
+    let mut began: Option<Millis> = None;
+    loop {
+        core.next_period(PERIOD).await;
+        let now = core.clock.now();
+        // A clock that was set back must not put the scrub off.
+        if began.is_none_or(|at| (now.get() - at.get()).abs() >= every_ms) {
+            began = Some(now);
+            if scrub(&core).await.is_none() {
+                return;
+            }
+            core.health.disk.lock().scrubbed_at = Some(core.clock.now());
+        }
+        if core.health.disk.lock().repaired_at.is_some() && core.can_sell() && core.clock.is_fit() {
+            let node = Arc::clone(&core);
+            drop(files::spawn_blocking(move || delete_expired(&node, now)).await);
+        }
+    }
+}
+
+/// Reads all files once. Returns `None` if the state has failed, which ends the node, or if a file is
+/// lost, in which case what is left of it in memory must stay readable.
+async fn scrub(core: &Core) -> Option<()> {
+    let mut step = Scrub::default();
+    loop {
+        let state = core.state.clone();
+        let work = move || state.lost_file().map_or_else(|| state.scrub(step), Err);
+        let Some((next, bytes)) = files::spawn_blocking(work).await.ok()?.ok()? else {
+            return Some(());
+        };
+        step = next;
+        tokio::time::sleep(Duration::from_millis(bytes * 1000 / BYTES_PER_SECOND)).await;
+    }
+}
+
+/// Puts the time of the latest repair into the node's report, for as long as its old files exist.
+pub(crate) fn report_repairs(core: &Core) {
+    let times = quarantine::times(&*core.options.disk, &core.options.data_dir);
+    core.health.disk.lock().repaired_at = times.into_iter().max().map(Millis::new);
+}
+
+/// Deletes the old files of each repair that is at least 14 days old.
+fn delete_expired(core: &Core, now: Millis) {
+    let dir = &core.options.data_dir;
+    for at in quarantine::times(&*core.options.disk, dir) {
+        let folder = quarantine::folder(dir, at);
+        if now.get().saturating_sub(at) >= QUARANTINE_MS && std::fs::remove_dir_all(&folder).is_ok()
+        {
+            tracing::info!(folder = %folder.display(), "deleted the files from before a repair");
+        }
+    }
+    report_repairs(core);
+}

@@ -1,0 +1,217 @@
+//! What a node remembers of the other members, so that one which has forgotten something is stopped.
+//!
+//! Raft assumes that a node keeps its votes and the entries that it has acknowledged. A host that is set
+//! back to a snapshot breaks that, and cannot tell by itself. But it has to connect anew, and both ends
+//! of each new connection first say what they remember of the other. The member itself compares,
+//! because only it knows its present position: its reports may arrive late and out of order.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use firstcome_fault::{Bug, armed};
+use firstcome_storage::{Disk, Log, State, checked_json, codec};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use crate::format::stored::{LogId, Vote};
+use crate::format::types;
+use crate::interface::fatal::{DamageKind, FatalErrorSlot};
+use crate::network::protocol::{Position, Recollection, Roster};
+use crate::store::applied::AppliedIndex;
+
+pub(crate) const FILE: &str = "peers.json";
+
+/// The content of [`FILE`].
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Remembered {
+    /// Lets a node find its peers when its log and state cannot be read.
+    pub(crate) roster: Roster,
+    positions: BTreeMap<u64, Position>,
+    /// Why members have left, as they said themselves.
+    damage: BTreeMap<u64, (DamageKind, String)>,
+    leader_starts: Vec<LogId>,
+}
+
+impl Remembered {
+    /// Reads the file; `None` if it is missing or damaged. The peers will then report again.
+    pub(crate) fn read(disk: &dyn Disk, dir: &Path) -> Option<Self> {
+        checked_json::decode(&disk.read(&dir.join(FILE)).ok()?)
+    }
+}
+
+/// This node's memory of its peers, and its own log and state to compare their memory with.
+pub(crate) struct PeerMemory {
+    pub(crate) log: Log,
+    state: State,
+    applied: Arc<AppliedIndex>,
+    fatal: FatalErrorSlot,
+    remembered: Mutex<Remembered>,
+    /// The last index that each follower has acknowledged, with this leader's vote at that time. It
+    /// is not stored, because a leader that restarts begins a new term.
+    acknowledged: Mutex<BTreeMap<u64, (Vote, u64)>>,
+    pub(crate) has_withdrawn: AtomicBool,
+}
+
+impl PeerMemory {
+    pub(crate) fn new(
+        remembered: Remembered,
+        (log, state): (Log, State),
+        applied: Arc<AppliedIndex>,
+        fatal: FatalErrorSlot,
+    ) -> Self {
+        for id in &remembered.leader_starts {
+            applied.history.add_start(id.into_raft());
+        }
+        let (remembered, has_withdrawn) = (Mutex::new(remembered), AtomicBool::new(false));
+        Self {
+            log,
+            state,
+            applied,
+            fatal,
+            remembered,
+            acknowledged: Mutex::default(),
+            has_withdrawn,
+        }
+    }
+
+    /// Returns the term and the candidate of this node's durable vote.
+    fn voted_for(&self) -> Option<types::LeaderId> {
+        Some(codec::decode::<Vote>(&self.log.vote()?).ok()?.into_raft().leader_id)
+    }
+
+    pub(crate) fn own_position(&self) -> Position {
+        let term = self.voted_for().map_or(0, |it| it.term);
+        Position { term, checkpoint: self.state.checkpointed().index() }
+    }
+
+    /// Records the position that a member has reported. If it is not behind the member's earlier
+    /// reports, this also ends an alarm about a damaged file there.
+    pub(crate) fn record_position(&self, id: u64, position: Position) {
+        let mut remembered = self.remembered.lock();
+        let known = remembered.positions.entry(id).or_default();
+        known.term = known.term.max(position.term);
+        known.checkpoint = known.checkpoint.max(position.checkpoint);
+        let is_current = *known == position;
+        // Only a damaged file can be put right without leaving the cluster.
+        remembered
+            .damage
+            .retain(|of, (kind, _)| !(*of == id && is_current && *kind == DamageKind::Corrupt));
+    }
+
+    /// Records how far a follower has acknowledged this leader's log, or forgets it.
+    pub(crate) fn set_acknowledged(&self, id: u64, acknowledged: Option<(Vote, u64)>) {
+        let mut all = self.acknowledged.lock();
+        match acknowledged {
+            Some(acknowledged) => all.insert(id, acknowledged),
+            None => all.remove(&id),
+        };
+    }
+
+    pub(crate) fn record_damage(&self, id: u64, damage: (DamageKind, String)) {
+        self.remembered.lock().damage.insert(id, damage);
+    }
+
+    pub(crate) fn damage_of(&self, id: u64) -> Option<(DamageKind, String)> {
+        self.remembered.lock().damage.get(&id).cloned()
+    }
+
+    fn leader_starts(&self) -> Vec<LogId> {
+        self.applied.history.starts().iter().map(LogId::from).collect()
+    }
+
+    /// Forgets former members, and returns what [`FILE`] should hold.
+    pub(crate) fn to_store(&self, roster: Roster) -> Remembered {
+        // A higher id may belong to a member that this node has yet to hear of.
+        let newest = roster.members.keys().max().copied().unwrap_or(0);
+        let is_kept = |id: &u64| *id > newest || roster.members.contains_key(id);
+        let mut remembered = self.remembered.lock();
+        remembered.positions.retain(|id, _| is_kept(id));
+        remembered.damage.retain(|id, _| is_kept(id));
+        Remembered { roster, leader_starts: self.leader_starts(), ..remembered.clone() }
+    }
+
+    /// Returns what member `id` is told on a new connection.
+    pub(crate) fn recollection(&self, id: u64) -> Recollection {
+        let takes_part =
+            !self.has_withdrawn.load(Ordering::Relaxed) && self.fatal.damage().is_none();
+        let reported = self.remembered.lock().positions.get(&id).copied().unwrap_or_default();
+        let acknowledged = self.acknowledged.lock().get(&id).copied();
+        let own = takes_part.then(|| self.own_position());
+        Recollection { own, reported, acknowledged, leader_starts: self.leader_starts() }
+    }
+
+    /// Compares this node's data with what member `from` remembers of it. If the data is older or
+    /// conflicts, stops this node and returns an error.
+    pub(crate) fn compare(&self, from: u64, told: &Recollection) -> io::Result<()> {
+        if let Some(position) = told.own {
+            self.record_position(from, position);
+        }
+        let starts = told.leader_starts.iter().map(|id| id.into_raft());
+        if let Some(id) = self.applied.history.first_replacement(starts) {
+            self.report_conflict(id);
+        }
+        if let Some(loss) = self.loss(told) {
+            let why = format!(
+                "its data is older than member {from} remembers, so its disk was set back or has lost \
+                 writes: {loss}"
+            );
+            self.fatal.set_damage(DamageKind::Forgotten, why);
+        }
+        self.require_undamaged()
+    }
+
+    /// Describes the term, checkpoint or entry that a member remembers of this node, but that this
+    /// node does not have. Returns `None` if nothing is missing.
+    fn loss(&self, told: &Recollection) -> Option<String> {
+        let (own, Position { term, checkpoint }) = (self.own_position(), told.reported);
+        if (own.term < term || own.checkpoint < checkpoint) && !armed(Bug::RollbackUnnoticed) {
+            return Some(format!(
+                "it had revision {checkpoint} in term {term}, and has {} in term {}",
+                own.checkpoint, own.term
+            ));
+        }
+        let (vote, index) = told.acknowledged?;
+        // A later leader may rightly have truncated the log, but only after its vote was saved. So the
+        // vote is read last.
+        let last = self.log.last_index().unwrap_or(0).max(self.state.applied().index());
+        let has_lost = last < index && self.voted_for() <= Some(vote.into_raft().leader_id);
+        (has_lost && !armed(Bug::LostEntriesUnnoticed))
+            .then(|| format!("it had acknowledged entry {index}, and its log ends at {last}"))
+    }
+
+    /// Checks log ids that a leader has sent, before Raft acts on them. Fails if they conflict with
+    /// applied entries, which stops this node, or if it is damaged already.
+    pub(crate) fn check_leader(
+        &self,
+        vote: &types::Vote,
+        ids: impl IntoIterator<Item = types::LogId>,
+    ) -> io::Result<()> {
+        // A deposed leader may have entries that were never committed. Raft will refuse it.
+        if let Some(id) = self.applied.history.first_conflict(ids)
+            && self.voted_for() <= Some(vote.leader_id)
+        {
+            self.report_conflict(id);
+        }
+        self.require_undamaged()
+    }
+
+    /// Stops this node, because the entry `id` of another node conflicts with its applied entries.
+    fn report_conflict(&self, id: types::LogId) {
+        if !armed(Bug::ConflictUnnoticed) {
+            let why = format!(
+                "it has confirmed changes up to revision {}, but the other nodes have lost some of \
+                 them: their log differs from revision {} on, or earlier",
+                self.applied.get(),
+                id.index.min(self.applied.get())
+            );
+            self.fatal.set_damage(DamageKind::Conflict, why);
+        }
+    }
+
+    pub(crate) fn require_undamaged(&self) -> io::Result<()> {
+        self.fatal.damage().map_or(Ok(()), |_| Err(io::Error::other("this node's data is damaged")))
+    }
+}

@@ -1,0 +1,53 @@
+//! The part of a node's handle that is about damaged or outdated data.
+
+use firstcome_storage::Error;
+use futures_util::future::BoxFuture;
+
+use super::Node;
+use crate::integrity::leave;
+use crate::interface::status::DiskReport;
+use crate::monitor::report;
+use crate::recovery::damage::DamageRecord;
+
+impl Node {
+    /// Records any damage and tells the peers of it; call this after [`Self::failed`]. Returns whether
+    /// the process should start over instead of exiting, because the next start will repair the node.
+    pub fn prepare_repair(&self) -> BoxFuture<'_, bool> {
+        Box::pin(leave::after_failure(&self.core))
+    }
+
+    /// Describes the damage that this node has repaired, once the node has its old role again. It
+    /// keeps doing so until [`Self::close_repair`], also after a restart, so the mail is not lost.
+    pub fn finished_repair(&self) -> Option<String> {
+        let (reason, was_voter) = self.core.health.repair.lock().clone()?;
+        let has_role = !was_voter || self.core.membership().voter_ids().any(|id| id == self.id());
+        (has_role && self.can_sell()).then_some(reason)
+    }
+
+    /// Deletes the record of a finished repair. Waits for the disk.
+    pub fn close_repair(&self) -> Result<(), Error> {
+        let (mut repair, options) = (self.core.health.repair.lock(), &self.core.options);
+        // After a failure, the record may be about new damage.
+        if repair.is_some() && self.core.fatal.first().is_none() {
+            DamageRecord::remove(&*options.disk, &options.data_dir)?;
+            *repair = None;
+            tracing::info!("repair: finished");
+        }
+        Ok(())
+    }
+
+    /// Returns whether this node has stopped taking part because of its files. It may hold the last copy.
+    pub fn has_withdrawn(&self) -> bool {
+        self.core.leadership.has_withdrawn()
+    }
+
+    /// Returns whether the shop is closed, because a later state of it exists.
+    pub fn is_stale(&self) -> bool {
+        self.core.health.is_stale()
+    }
+
+    /// Asks the members about their scrubs and repairs. Omits those that do not respond.
+    pub fn poll_disks(&self) -> BoxFuture<'_, Vec<(String, DiskReport)>> {
+        Box::pin(report::disks(&self.core))
+    }
+}

@@ -1,0 +1,84 @@
+//! The file `damage.json`: why a node must not take part, and how far its repair has come.
+
+use std::io;
+use std::path::Path;
+
+use firstcome_fault::{Point, reach};
+use firstcome_storage::{Disk, Error, checked_json};
+use serde::{Deserialize, Serialize};
+
+use crate::interface::fatal::DamageKind;
+use crate::network::protocol::Roster;
+
+const FILE: &str = "damage.json";
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct DamageRecord {
+    /// The node's name.
+    pub(crate) name: String,
+    pub(crate) kind: DamageKind,
+    pub(crate) reason: String,
+    /// When the damage was found, or when the repair began, in ms since 1970.
+    pub(crate) at_ms: i64,
+    /// From [`Stage::Leaving`] on, a majority has confirmed this.
+    pub(crate) roster: Roster,
+    pub(crate) stage: Stage,
+}
+
+/// The steps of a repair. Each is recorded before it begins, and can be repeated.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Stage {
+    /// Nothing was changed yet.
+    Found,
+    /// The others remove the node's member id.
+    Leaving,
+    /// The node moves its files aside.
+    Moving,
+    /// It joins under a new id, and takes its old role.
+    Joining,
+}
+
+impl DamageRecord {
+    /// Reads the record, if there is one. An unreadable one is an error, because it may forbid a start.
+    pub(crate) fn read(disk: &dyn Disk, dir: &Path) -> Result<Option<Self>, Error> {
+        let path = dir.join(FILE);
+        match disk.read(&path) {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+                ) =>
+            {
+                Ok(None)
+            }
+            Err(source) => Err(Error::Io { path, source }),
+            Ok(bytes) => checked_json::decode(&bytes).map(Some).ok_or_else(|| Error::Corrupt {
+                path,
+                detail: "it does not match its checksum".to_owned(),
+            }),
+        }
+    }
+
+    /// Writes the record durably, and first the directory if that was deleted.
+    pub(crate) fn write(&self, disk: &dyn Disk, dir: &Path) -> Result<(), Error> {
+        let path = dir.join(FILE);
+        let write = || {
+            if disk.list(dir)?.is_none() {
+                disk.make_dir(dir)?;
+            }
+            disk.replace(&path, &checked_json::encode(self))?;
+            disk.sync_dir(dir)
+        };
+        write().map_err(|source| Error::Io { path, source })?;
+        reach(Point::RepairStep);
+        Ok(())
+    }
+
+    pub(crate) fn remove(disk: &dyn Disk, dir: &Path) -> Result<(), Error> {
+        let path = dir.join(FILE);
+        disk.remove(&path)
+            .and_then(|()| disk.sync_dir(dir))
+            .map_err(|source| Error::Io { path, source })
+    }
+}

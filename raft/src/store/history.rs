@@ -1,0 +1,69 @@
+//! Which leaders wrote the entries that this node has applied.
+//!
+//! In one log, a later entry never has an earlier leader. So a few log ids are enough to show that
+//! two nodes have committed different entries.
+
+use std::collections::VecDeque;
+
+use parking_lot::Mutex;
+
+use crate::format::types::LogId;
+
+/// How many changes of leader are remembered.
+const STARTS_MAX: usize = 64;
+
+#[derive(Default)]
+pub(crate) struct History(Mutex<Seen>);
+
+#[derive(Default)]
+struct Seen {
+    last: Option<LogId>,
+    /// The first entry of each leader, oldest first.
+    starts: VecDeque<LogId>,
+    last_skipped: Option<u64>,
+}
+
+/// Returns whether `new` is from a later leader than `old`, without being later in the log.
+fn replaces(new: &LogId, old: &LogId) -> bool {
+    new.index <= old.index && new.leader_id > old.leader_id
+}
+
+impl History {
+    pub(crate) fn set_last(&self, last: Option<LogId>) {
+        self.0.lock().last = last;
+    }
+
+    /// Records the committed entry with which a leader began. A replay of a known one is ignored.
+    pub(crate) fn add_start(&self, id: LogId) {
+        let starts = &mut self.0.lock().starts;
+        if starts.back() < Some(&id) {
+            starts.push_back(id);
+            starts.drain(..starts.len().saturating_sub(STARTS_MAX));
+        }
+    }
+
+    pub(crate) fn starts(&self) -> Vec<LogId> {
+        self.0.lock().starts.iter().copied().collect()
+    }
+
+    /// Returns the first of `ids` by which a later leader has replaced an entry that was applied here.
+    pub(crate) fn first_replacement(&self, ids: impl IntoIterator<Item = LogId>) -> Option<LogId> {
+        let own = self.0.lock().last?;
+        ids.into_iter().find(|id| replaces(id, &own))
+    }
+
+    /// Returns the first of `ids` that cannot be in one log with the entries that were applied here.
+    pub(crate) fn first_conflict(&self, ids: impl IntoIterator<Item = LogId>) -> Option<LogId> {
+        let own = self.0.lock().last?;
+        ids.into_iter().find(|id| replaces(id, &own) || replaces(&own, id))
+    }
+
+    /// Records that the rule of the entry at `index` has failed, and that it changed nothing.
+    pub(crate) fn set_skipped(&self, index: u64) {
+        self.0.lock().last_skipped = Some(index);
+    }
+
+    pub(crate) fn last_skipped(&self) -> Option<u64> {
+        self.0.lock().last_skipped
+    }
+}

@@ -1,0 +1,221 @@
+//! Nodes that return with less than they had, or with damage in old log entries.
+
+#![expect(clippy::unwrap_used, reason = "a failed step fails the test")]
+
+use std::fs;
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+use std::time::Duration;
+
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::{Outcome, Refusal};
+use firstcome_raft::status::{DATA_CONFLICT, DATA_DAMAGED};
+use firstcome_raft::{Node, Options, StartError};
+use firstcome_storage::inspect::Inspection;
+
+use crate::cluster::{Cluster, DEADLINE, balances, eventually, insist, open_sale, order};
+use crate::shop::Shop;
+
+/// Starts three nodes with a sale, and returns them with the leader first.
+async fn shop(tune: fn(&mut Options)) -> (Cluster, [usize; 3]) {
+    firstcome_fault::install_for_prove();
+    let cluster = Cluster::start(3, tune).await;
+    open_sale(&cluster.node(0), 50).await;
+    cluster.assert_equal_hashes().await;
+    let leader = cluster.leader().await;
+    (cluster, [0, 1, 2].map(|n| (leader + n) % 3))
+}
+
+async fn sell(node: &Node, orders: std::ops::Range<u128>) {
+    for n in orders {
+        insist(node, order(n)).await;
+    }
+}
+
+fn copy(from: &Path, to: &Path) {
+    drop(fs::remove_dir_all(to));
+    fs::create_dir(to).unwrap();
+    for file in fs::read_dir(from).unwrap().flatten().filter(|it| it.file_name() != "reserve") {
+        fs::copy(file.path(), to.join(file.file_name())).unwrap();
+    }
+}
+
+impl Cluster {
+    async fn take_disk_snapshot(&mut self, at: usize) {
+        self.stop(at).await;
+        copy(&self.data_dir(at), &self.data_dir(at).with_extension("old"));
+        self.restart(at).await;
+    }
+
+    async fn start_from_disk_snapshot(&mut self, at: usize) {
+        copy(&self.data_dir(at).with_extension("old"), &self.data_dir(at));
+        self.restart(at).await;
+    }
+
+    /// Asserts that a node fails with this reason, and that it never starts again.
+    async fn assert_stays_out(&mut self, at: usize, says: &str) {
+        let node = self.nodes[at].take().unwrap();
+        let (code, why) = tokio::time::timeout(DEADLINE, node.failed()).await.expect("it fails");
+        assert!(code == 65 && why.contains(says), "{code}: {why}");
+        assert!(!node.prepare_repair().await);
+        node.shutdown().await;
+        drop(node);
+        eventually("it refuses to start", || async {
+            let error = Node::start(self.options(at), Shop).await.err().expect("it does not start");
+            matches!(error, StartError::Failed { code: 65, reason } if reason == why).then_some(())
+        })
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_was_set_back_does_not_vote() {
+    let (mut cluster, [a, b, c]) = shop(|_| ()).await;
+    cluster.take_disk_snapshot(b).await;
+    sell(&cluster.node(a), 0..1).await;
+    cluster.assert_equal_hashes().await;
+    // A new connection tells the third node of this checkpoint.
+    cluster.stop(b).await;
+    cluster.restart(b).await;
+    cluster.stop(c).await;
+    cluster.restart(c).await;
+    eventually("it has heard from the others", || async {
+        cluster.node(c).poll_members().await.members.get(b)?.is_reachable().then_some(())
+    })
+    .await;
+    cluster.stop(c).await;
+    sell(&cluster.node(a), 1..5).await;
+    cluster.stop(b).await;
+    cluster.stop(a).await;
+
+    cluster.start_from_disk_snapshot(b).await;
+    cluster.restart(c).await;
+    cluster.assert_stays_out(b, "older than member").await;
+    assert!(cluster.node(c).propose(order(9)).await.is_err());
+    assert!(cluster.node(c).poll_members().await.members[b].conditions.contains_key(DATA_DAMAGED));
+
+    cluster.restart(a).await;
+    sell(&cluster.node(c), 5..6).await;
+    cluster.assert_equal_hashes().await;
+    assert_eq!(balances(&cluster.node(c)).held, 6);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_without_its_acknowledged_entries_stops() {
+    let (mut cluster, [a, b, _]) = shop(|options| {
+        options.checkpoint_interval = Duration::from_hours(1);
+        (options.election_min, options.election_max) =
+            (Duration::from_secs(3), Duration::from_secs(4));
+    })
+    .await;
+    cluster.take_disk_snapshot(b).await;
+    for n in 0..5 {
+        sell(&cluster.node(a), n..n + 1).await;
+        cluster.assert_equal_hashes().await;
+    }
+    cluster.stop(b).await;
+    cluster.start_from_disk_snapshot(b).await;
+    cluster.assert_stays_out(b, "had acknowledged entry").await;
+    sell(&cluster.node(a), 5..6).await;
+}
+
+/// The third node is off before the snapshot of the disk is taken, so nobody can notice the rollback.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_true_copy_is_not_overwritten() {
+    let (mut cluster, [a, b, c]) =
+        shop(|options| (options.repair, options.retain_entries) = (true, 0)).await;
+    cluster.stop(c).await;
+    cluster.take_disk_snapshot(b).await;
+    sell(&cluster.node(a), 0..5).await;
+    cluster.assert_equal_hashes().await;
+    let term = cluster.node(a).poll_members().await.term;
+    cluster.stop(b).await;
+    cluster.stop(a).await;
+
+    cluster.start_from_disk_snapshot(b).await;
+    cluster.restart(c).await;
+    eventually("they have a later term", || async {
+        drop(cluster.node(c).transfer_leader(None).await);
+        (cluster.node(c).poll_members().await.term > term).then_some(())
+    })
+    .await;
+    // They go further and purge their logs, so that they would send a snapshot.
+    sell(&cluster.node(c), 10..30).await;
+    for at in [b, c, b, c] {
+        cluster.node(at).snapshot().await.unwrap();
+    }
+    let held =
+        |dir: &Path| Inspection::open(dir).ok().map(|it| (it.applied(), it.log().unwrap().last));
+    let before = eventually("it is closed", || async { held(&cluster.data_dir(a)) }).await;
+
+    cluster.restart(a).await;
+    cluster.assert_stays_out(a, "the other nodes have lost").await;
+    assert_eq!(held(&cluster.data_dir(a)), Some(before));
+    assert!(cluster.node(c).poll_members().await.members[a].conditions.contains_key(DATA_CONFLICT));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_node_behind_its_backup_stays_closed() {
+    firstcome_fault::install_for_prove();
+    let mut cluster = Cluster::start(1, |options| {
+        options.backup_dir = options.data_dir.parent().unwrap().to_string_lossy().into();
+        // At this level, a backup needs no key.
+        options.first_level = Level::FIRST;
+    })
+    .await;
+    open_sale(&cluster.node(0), 5).await;
+    cluster.take_disk_snapshot(0).await;
+    sell(&cluster.node(0), 0..5).await;
+    let mut backup = cluster.node(0).backup().await.unwrap();
+    let parts: Vec<_> = std::iter::from_fn(move || backup.next_part().unwrap()).collect();
+    let file = cluster.data_dir(0).with_extension("backup");
+    fs::write(&file, parts.concat()).unwrap();
+    cluster.stop(0).await;
+    cluster.restart(0).await;
+    assert!(!cluster.node(0).is_stale());
+    cluster.stop(0).await;
+
+    cluster.start_from_disk_snapshot(0).await;
+    assert_eq!(
+        insist(&cluster.node(0), order(9)).await.outcome,
+        Outcome::Refused(Refusal::ShopClosed)
+    );
+    cluster.stop(0).await;
+    fs::remove_file(file).unwrap();
+    cluster.restart(0).await;
+    assert!(cluster.node(0).is_stale());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_sends_a_snapshot_in_place_of_damaged_old_entries() {
+    let (mut cluster, [a, b, c]) = shop(|options| options.log_cache_bytes = 0).await;
+    eventually("the first scrubs are over", || async {
+        let disks = cluster.node(a).poll_disks().await;
+        (disks.iter().filter(|(_, it)| it.scrubbed_at.is_some()).count() == 3).then_some(())
+    })
+    .await;
+    cluster.stop(c).await;
+    sell(&cluster.node(a), 0..20).await;
+    cluster.assert_equal_hashes().await;
+    let logs = [a, b].map(|at| cluster.data_dir(at).join("log.00000001"));
+    for log in &logs {
+        let (bytes, key) = (fs::read(log).unwrap(), order(5).receipt.unwrap().fingerprint);
+        let at = bytes.windows(key.len()).position(|part| part == key).unwrap();
+        fs::File::options().write(true).open(log).unwrap().write_all_at(&[1], at as u64).unwrap();
+    }
+    cluster.restart(c).await;
+    eventually("it has caught up", || async {
+        (balances(&cluster.node(c)).held == 20).then_some(())
+    })
+    .await;
+
+    // The other node finds its damage at a start.
+    cluster.stop(b).await;
+    cluster.restart(b).await;
+    eventually("the damaged files are gone", || async {
+        logs.iter().all(|it| !it.exists()).then_some(())
+    })
+    .await;
+    sell(&cluster.node(b), 20..21).await;
+    cluster.assert_equal_hashes().await;
+}

@@ -1,0 +1,48 @@
+//! The folders `damaged-TIME`, which keep a node's files from before a repair. `TIME` is in
+//! milliseconds since 1970. They are inside the data directory, because that may be a mount point.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use firstcome_fault::{Point, reach};
+
+use super::{BLOBS_FILE, CREATING, INDEX_FILE, NODE_JSON, STATE_FILE, is_leftover};
+use crate::disk::Disk;
+use crate::segment::chain;
+
+const PREFIX: &str = "damaged-";
+
+/// Returns the folder of the repair at this time.
+pub fn folder(dir: &Path, at_ms: i64) -> PathBuf {
+    dir.join(format!("{PREFIX}{at_ms}"))
+}
+
+/// Returns the times of the repairs whose files are still kept.
+pub fn times(disk: &dyn Disk, dir: &Path) -> Vec<i64> {
+    let names = disk.list(dir).ok().flatten().unwrap_or_default();
+    names.iter().filter_map(|name| name.to_str()?.strip_prefix(PREFIX)?.parse().ok()).collect()
+}
+
+/// Moves the node's identity, log and databases into a folder, and leaves the directory vacant. After
+/// an interruption, a second call does the rest. The caller must hold the directory's lock.
+///
+/// The order archive stays, because each of its files is verified and replaced by itself. So do the
+/// operator's own files, such as a key or backups.
+pub fn move_files(disk: &dyn Disk, dir: &Path, at_ms: i64) -> io::Result<()> {
+    let folder = folder(dir, at_ms);
+    disk.make_dir(&folder)?;
+    for name in disk.list(dir)?.unwrap_or_default() {
+        let text = name.to_str().unwrap_or_default();
+        if is_leftover(text) || text == INDEX_FILE {
+            disk.remove(&dir.join(name))?;
+        } else if [NODE_JSON, STATE_FILE, BLOBS_FILE].contains(&text)
+            || chain::number(&name).is_some()
+        {
+            disk.rename(&dir.join(&name), &folder.join(&name))?;
+            disk.sync_dir(&folder)?;
+            reach(Point::RepairStep);
+        }
+    }
+    disk.create(&dir.join(CREATING))?;
+    disk.sync_dir(dir)
+}

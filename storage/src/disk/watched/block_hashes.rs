@@ -1,0 +1,68 @@
+//! The hash of each block of a file, as it was first read or last written.
+
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The size of redb's pages. With 8 bytes for each, the hashes of a GiB take 2 MiB.
+const BLOCK_BYTES: usize = 4096;
+const UNKNOWN: u64 = 0;
+
+/// The number of a block, and its hash.
+pub(super) type Hashed = (usize, u64);
+
+fn to_usize(offset: u64) -> usize {
+    usize::try_from(offset).unwrap_or(usize::MAX)
+}
+
+/// Hashes the whole blocks within `bytes`, which begin at `offset` in their file.
+pub(super) fn hash(offset: u64, bytes: &[u8]) -> Vec<Hashed> {
+    let offset = to_usize(offset);
+    let first = offset.div_ceil(BLOCK_BYTES);
+    let aligned = bytes.get(first * BLOCK_BYTES - offset..).unwrap_or_default();
+    (first..).zip(aligned.chunks_exact(BLOCK_BYTES).map(|block| xxh3_64(block).max(1))).collect()
+}
+
+#[derive(Debug, Default)]
+pub(super) struct BlockHashes {
+    hashes: Vec<u64>,
+    /// Counts the truncations, so that a read which overlaps one can be told from others.
+    pub(super) truncations: u64,
+}
+
+impl BlockHashes {
+    /// Follows a change of the file's length.
+    pub(super) fn resize(&mut self, len: u64) {
+        let blocks = to_usize(len) / BLOCK_BYTES;
+        self.truncations += u64::from(blocks < self.hashes.len());
+        self.hashes.resize(blocks, UNKNOWN);
+        self.hashes.shrink_to_fit();
+    }
+
+    /// Records a write of `len` bytes. A block that it covers only in part becomes unknown.
+    pub(super) fn replace(&mut self, offset: u64, len: usize, written: &[Hashed]) {
+        let (start, end) = (to_usize(offset), to_usize(offset) + len);
+        let touched = self.hashes.iter_mut().take(end.div_ceil(BLOCK_BYTES));
+        touched.skip(start / BLOCK_BYTES).for_each(|hash| *hash = UNKNOWN);
+        self.learn(written);
+    }
+
+    /// Records the hashes of those blocks that are still unknown.
+    pub(super) fn learn(&mut self, found: &[Hashed]) {
+        for (block, hash) in found {
+            if let Some(slot @ &mut UNKNOWN) = self.hashes.get_mut(*block) {
+                *slot = *hash;
+            }
+        }
+    }
+
+    /// Returns the offset of the first block that is known to have another hash.
+    pub(super) fn first_mismatch(&self, found: &[Hashed]) -> Option<usize> {
+        let differs = |(block, hash): &&Hashed| {
+            self.hashes.get(*block).is_some_and(|known| *known != UNKNOWN && known != hash)
+        };
+        found.iter().find(differs).map(|(block, _)| block * BLOCK_BYTES)
+    }
+
+    pub(super) const fn bytes(&self) -> usize {
+        self.hashes.capacity() * size_of::<u64>()
+    }
+}

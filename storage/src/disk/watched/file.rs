@@ -1,0 +1,208 @@
+//! An open file that remembers what it should hold.
+//!
+//! The first read of a block is trusted here, because `db::page_check` compares it with the checksum
+//! that redb has stored. Every later read must give the same bytes, or those written since.
+
+use std::io;
+use std::sync::{Arc, OnceLock};
+
+use firstcome_fault::{Bug, armed};
+use parking_lot::Mutex;
+
+use super::block_hashes::{self, BlockHashes};
+use crate::disk::{DiskFile, Inode};
+
+/// How much of the last write is kept. This covers redb's header, and the checksums of a log frame.
+const DATABASE_SAMPLE_BYTES: usize = 320;
+const LOG_SAMPLE_BYTES: usize = 32;
+const CUT_SHORT: &str = "it was cut short while the node was running";
+
+#[derive(Debug)]
+pub(super) struct WatchedFile {
+    file: Arc<dyn DiskFile>,
+    /// Held during each change of the file. Locked before `hashes`.
+    written: Mutex<Written>,
+    /// `None` for the log, whose frames are verified by their own checksums at each read.
+    hashes: Option<Mutex<BlockHashes>>,
+    lost: OnceLock<&'static str>,
+    damage: OnceLock<String>,
+}
+
+/// What this process has last done to the file.
+#[derive(Debug, Default)]
+struct Written {
+    len: u64,
+    /// The place and the first bytes of the last write. An older copy of the file lacks them, even
+    /// if it was copied over this one and has the same length.
+    offset: u64,
+    sample: Vec<u8>,
+}
+
+impl WatchedFile {
+    pub(super) fn new(file: Arc<dyn DiskFile>, is_database: bool) -> io::Result<Self> {
+        let len = file.len()?;
+        let watched = Self {
+            file,
+            written: Mutex::default(),
+            hashes: is_database.then(Mutex::default),
+            lost: OnceLock::new(),
+            damage: OnceLock::new(),
+        };
+        watched.resized(&mut watched.written.lock(), len);
+        Ok(watched)
+    }
+
+    pub(super) fn damage(&self) -> Option<String> {
+        self.damage.get().cloned()
+    }
+
+    pub(super) fn hash_bytes(&self) -> usize {
+        self.hashes.as_ref().map_or(0, |hashes| hashes.lock().bytes())
+    }
+
+    /// Returns why the file is lost, if it is. `at_path` is what its path leads to now. An I/O error
+    /// proves nothing, so it is ignored.
+    pub(super) fn why_lost(&self, at_path: &io::Result<Option<Inode>>) -> Option<&'static str> {
+        match (at_path, self.file.inode()) {
+            (Err(error), _) if error.kind() == io::ErrorKind::NotFound => {
+                self.lose("it was deleted while the node was running");
+            }
+            (Ok(Some(there)), Some(own)) if *there != own => {
+                self.lose("it was replaced while the node was running");
+            }
+            _ => self.compare(&self.written.lock(), true),
+        }
+        self.lost.get().copied()
+    }
+
+    fn lose(&self, why: &'static str) {
+        self.lost.get_or_init(|| why);
+    }
+
+    /// Marks the file as lost unless it still has the last write and, if asked, its length. This also
+    /// runs before each change, which would otherwise hide the evidence.
+    fn compare(&self, written: &Written, with_length: bool) {
+        if with_length && self.file.len().is_ok_and(|len| len < written.len) {
+            self.lose(CUT_SHORT);
+        }
+        let found = &mut [0; DATABASE_SAMPLE_BYTES][..written.sample.len()];
+        if found.is_empty() {
+            return;
+        }
+        match self.file.read_at(written.offset, found) {
+            Ok(()) if *found != written.sample => {
+                self.lose("it was overwritten while the node was running");
+            }
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => self.lose(CUT_SHORT),
+            _ => {}
+        }
+    }
+
+    fn resized(&self, written: &mut Written, len: u64) {
+        written.len = len;
+        if let Some(hashes) = &self.hashes {
+            hashes.lock().resize(len);
+        }
+    }
+
+    /// Reads and verifies up to `len` bytes past the kernel's cache. Returns whether more follow.
+    pub(super) fn scrub(&self, offset: u64, len: usize) -> io::Result<bool> {
+        let left = || self.written.lock().len.saturating_sub(offset);
+        let mut bytes = vec![0; usize::try_from(left()).map_or(len, |left| left.min(len))];
+        if bytes.is_empty() {
+            return Ok(false);
+        }
+        self.file.evict(offset, bytes.len() as u64);
+        match self.read_verified(offset, &mut bytes, false) {
+            // Either redb has shrunk the file meanwhile, or `why_lost` reports the cut.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(false),
+            read => read.map(|()| left() > len as u64),
+        }
+    }
+
+    /// Reads bytes, and fails if a block among them has changed. With `learns`, unknown blocks are
+    /// remembered. A scrub leaves them unknown, because they are free space.
+    fn read_verified(&self, offset: u64, out: &mut [u8], learns: bool) -> io::Result<()> {
+        let Some(hashes) = &self.hashes else { return self.file.read_at(offset, out) };
+        let mut mismatch = || -> io::Result<Option<usize>> {
+            let truncations = hashes.lock().truncations;
+            self.file.read_at(offset, out)?;
+            let found = block_hashes::hash(offset, out);
+            let mut hashes = hashes.lock();
+            if learns && hashes.truncations == truncations {
+                hashes.learn(&found);
+            }
+            Ok(hashes.first_mismatch(&found))
+        };
+        if mismatch()?.is_none() || armed(Bug::PageVerifiedOnce) {
+            return Ok(());
+        }
+        // A background check may have met a write to a free page, so read again without writers.
+        let _written = self.written.lock();
+        let Some(at) = mismatch()? else { return Ok(()) };
+        let damage =
+            self.damage.get_or_init(|| format!("the page at {at} does not match its checksum"));
+        Err(io::Error::new(io::ErrorKind::InvalidData, damage.clone()))
+    }
+}
+
+impl DiskFile for WatchedFile {
+    fn len(&self) -> io::Result<u64> {
+        self.file.len()
+    }
+
+    fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.read_verified(offset, out, true)
+    }
+
+    fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        let (mut written, end) = (self.written.lock(), offset + bytes.len() as u64);
+        self.compare(&written, end >= written.len);
+        written.sample.clear();
+        let result = self.file.write_at(offset, bytes);
+        // After a failure, as on a full disk, nothing is known about this range.
+        let known = if result.is_ok() { bytes } else { &[] };
+        if result.is_ok() && end > written.len {
+            self.resized(&mut written, end);
+        }
+        let mut sample_bytes = LOG_SAMPLE_BYTES;
+        if let Some(hashes) = &self.hashes {
+            let found = block_hashes::hash(offset, known);
+            hashes.lock().replace(offset, bytes.len(), &found);
+            sample_bytes = DATABASE_SAMPLE_BYTES;
+        }
+        written.offset = offset;
+        written.sample.extend_from_slice(known.get(..sample_bytes).unwrap_or(known));
+        result
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        let mut written = self.written.lock();
+        self.compare(&written, true);
+        if written.offset + written.sample.len() as u64 > len {
+            written.sample.clear();
+        }
+        let result = self.file.set_len(len);
+        if result.is_ok() || len < written.len {
+            self.resized(&mut written, len);
+        }
+        result
+    }
+
+    /// After a failed sync the kernel may drop any earlier write, which says nothing about damage.
+    fn sync(&self) -> io::Result<()> {
+        self.file.sync().inspect_err(|_| {
+            let mut written = self.written.lock();
+            written.sample.clear();
+            self.resized(&mut written, 0);
+        })
+    }
+
+    fn inode(&self) -> Option<Inode> {
+        self.file.inode()
+    }
+
+    fn evict(&self, offset: u64, len: u64) {
+        self.file.evict(offset, len);
+    }
+}

@@ -1,0 +1,85 @@
+//! Damage in old parts of the log: how it is found, and what must be purged to be rid of it.
+
+use super::queue::Op;
+use super::{Log, Shared};
+use crate::error::Error;
+use crate::segment::chain::Gap;
+
+/// The damage that was found in the log since it was opened.
+#[derive(Default)]
+pub(super) struct Damage {
+    /// The last segment in which damage was found, or 0.
+    pub(super) segment: u64,
+    /// The last entry that may be unreadable.
+    entry: Option<u64>,
+    /// Whether damaged frames were skipped when the log was opened.
+    was_skipped: bool,
+}
+
+impl Damage {
+    pub(super) fn at_start(gap: Option<&Gap>) -> Self {
+        let Some(Gap { error, segment, .. }) = gap else { return Self::default() };
+        tracing::warn!(%error, "dropping damaged log entries, which the checkpoint covers");
+        Self { segment: *segment, entry: None, was_skipped: true }
+    }
+}
+
+impl Shared {
+    /// Remembers that the frame at this place is damaged. Other kinds of error are ignored.
+    pub(super) fn record_damage(&self, segment: u64, offset: u64, error: &Error) {
+        if !matches!(error, Error::Corrupt { .. }) {
+            return;
+        }
+        let entry = self.index.lock().last_upto(segment, offset);
+        let mut damage = self.damage.lock();
+        if segment > damage.segment {
+            tracing::warn!(%error, "a file of the log will be dropped once a checkpoint covers it");
+        }
+        (damage.segment, damage.entry) = (damage.segment.max(segment), damage.entry.max(entry));
+    }
+}
+
+impl Log {
+    /// Queues a frame that repeats the vote and says where the log ends. With it, a start can skip
+    /// damage in all earlier frames that a checkpoint covers. It also ends a damaged segment.
+    pub fn restate(&self) {
+        self.submit(|queue| Ok(Op::Restate(queue.last.map_or(0, |last| last + 1))));
+    }
+
+    /// Returns whether damage was skipped when the log was opened. The caller must then purge it up to
+    /// the checkpoint, before anything else.
+    pub fn has_skipped_damage(&self) -> bool {
+        self.shared().damage.lock().was_skipped
+    }
+
+    /// Returns the last entry that may be unreadable, unless it was purged since.
+    pub fn last_unreadable(&self) -> Option<u64> {
+        let entry = self.shared().damage.lock().entry?;
+        (self.shared().queue.lock().purged_index() < Some(entry)).then_some(entry)
+    }
+
+    /// Returns how far the log must be purged to delete its damaged files; `None` if it has none.
+    pub fn end_of_damage(&self) -> Option<u64> {
+        let segment = self.shared().damage.lock().segment;
+        let index = self.shared().index.lock();
+        let exists = index.segments.front()?.number <= segment;
+        exists.then(|| index.last_upto(segment, u64::MAX).unwrap_or(0))
+    }
+
+    /// Reads the first segment from number `from` on past the kernel's cache, and records any damage.
+    /// Returns its number and size, or `None` if there is no such segment.
+    pub(crate) fn scrub(&self, from: u64) -> Result<Option<(u64, u64)>, Error> {
+        let index = self.shared().index.lock();
+        let Some(segment) = index.segments.iter().find(|it| it.number >= from).cloned() else {
+            return Ok(None);
+        };
+        let is_last = index.segments.back().is_some_and(|last| last.number == segment.number);
+        let end = is_last.then_some(index.end);
+        drop(index);
+        if let Some(at) = segment.first_damage(end)? {
+            let error = Error::corrupt(&segment.path, format!("the frame at {at} is not intact"));
+            self.shared().record_damage(segment.number, at, &error);
+        }
+        Ok(Some((segment.number, segment.size())))
+    }
+}

@@ -1,0 +1,62 @@
+//! Reads the intact end of a log whose older frames are damaged or missing.
+//!
+//! Each checkpoint has the log repeat its vote and say where it ends. So the frames after the damage
+//! can show that nothing is lost but entries that the checkpoint holds already.
+
+use std::path::Path;
+
+use super::chain::{self, Gap, LoadedLog, Open, Replay};
+use super::frame;
+use crate::db::file::FileIdentity;
+use crate::disk::Disk;
+use crate::error::Error;
+
+/// Reads the log of `owner`, skipping damage if its end has a vote. The caller must then check
+/// [`LoadedLog::require_covered`]. Writes nothing.
+pub(crate) fn load(
+    disk: &dyn Disk,
+    dir: &Path,
+    open: Open,
+    owner: &FileIdentity,
+) -> Result<LoadedLog, Error> {
+    match chain::load(disk, dir, open) {
+        Err(error @ Error::Corrupt { .. }) => {
+            intact_end(disk, dir, open, owner, &error).ok_or(error)
+        }
+        loaded => loaded,
+    }
+}
+
+fn intact_end(
+    disk: &dyn Disk,
+    dir: &Path,
+    open: Open,
+    owner: &FileIdentity,
+    error: &Error,
+) -> Option<LoadedLog> {
+    let mut numbers: Vec<u64> = disk.list(dir).ok()??.iter().filter_map(chain::number).collect();
+    numbers.sort_unstable();
+    // The position among `numbers`, and the offset in that segment, from which to try next.
+    let (mut first, mut at) = (0, 0);
+    loop {
+        let mut replay = Replay::resuming(at, owner);
+        match replay.segments(disk, dir, open, numbers.get(first..)?) {
+            Ok(abandoned) => {
+                let known_from = replay.known_from.filter(|_| replay.marks.vote.is_some())?;
+                let segment = numbers[first].saturating_sub(u64::from(at == 0));
+                let mut log = replay.end(abandoned).ok()?;
+                log.abandoned.extend(numbers[..first].iter().map(|it| dir.join(chain::name(*it))));
+                log.gap = Some(Gap { error: error.duplicate(), segment, known_from });
+                return Some(log);
+            }
+            Err(Error::Corrupt { .. }) => {
+                let failed = replay.index.segments.back()?;
+                let next =
+                    frame::first_from(&failed.read_all().ok()?, replay.at + 1, failed.number);
+                first += replay.index.segments.len() - usize::from(next.is_some());
+                at = next.unwrap_or(0);
+            }
+            Err(_) => return None,
+        }
+    }
+}
