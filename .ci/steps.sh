@@ -133,6 +133,10 @@ test_next() {
   PLAIN_BINARY="$plain" tests "${next_tests[@]}"
 }
 
+damage_sweep() {
+  DAMAGE_CASES=0..320 tests --test cli damage_sweep
+}
+
 previous_verifier() {
   PREVIOUS_BINARY="$previous" tests --test cli -- --ignored the_previous_release
 }
@@ -253,8 +257,11 @@ step power all build-fault cell 60 orders_once chaos "$fault" --fault-binary "$f
 step upgrade all "program build-previous" with_previous cell 20 flash_sale upgrade "$plain" --previous "$previous"
 step upgrade-draw all "program build-previous" with_previous cell 20 draw upgrade "$plain" --previous "$previous"
 step build-next setup compilers build_tests "${next_tests[@]}" && beside power $idle
+step rollback all program cell 40 flash_sale rollback "$plain"
+step damage all program cell 60 orders_once damage "$plain"
 step test-next all "program build-next" test_next
 step previous-verifier all build-previous with_previous previous_verifier
+step damage-sweep all build-tests damage_sweep
 step test-tools all "compilers servers" test_tools
 step prove all program "$jepsen" prove --quick --target-dir "$target" --out "$target/jepsen/prove.json"
 step postfix all "program servers" postfix_cases

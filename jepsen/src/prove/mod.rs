@@ -176,6 +176,8 @@ fn build(options: &Options) -> anyhow::Result<Binaries> {
         "rules",
         "--test",
         "storage",
+        "--test",
+        "raft",
     ]);
     command.arg("--target-dir").arg(&options.target_dir);
     command.current_dir(&options.top).stdin(Stdio::null()).stderr(Stdio::inherit());

@@ -10,7 +10,7 @@
 pub enum Layer {
     /// L1: the rules alone, in memory.
     L1,
-    /// L2: the storage of one node, on a disk that crashes.
+    /// L2: storage, on a disk that crashes or is damaged.
     L2,
     /// L3: a whole cluster in one process, in virtual time.
     L3,
@@ -90,6 +90,10 @@ const fn rule(bug: &'static str, name: &'static str) -> Row {
 const fn disk(bug: &'static str, name: &'static str) -> Row {
     let catcher = Catcher::Test { package: "storage", target: "storage", name };
     Row { bug, layer: Layer::L2, catcher }
+}
+
+const fn nodes(bug: &'static str, target: &'static str, name: &'static str) -> Row {
+    Row { bug, layer: Layer::L2, catcher: Catcher::Test { package: "raft", target, name } }
 }
 
 const fn secrets(bug: &'static str, name: &'static str) -> Row {
@@ -238,6 +242,27 @@ pub const ROWS: &[Row] = &[
     live("draw_takes_late_entry", "draw", "kill", "draw"),
     live("draw_thrown_again", "draw", "kill", "draw"),
     live("removed_winner_unpaid", "draw", "kill", "draw"),
+    disk("page_verified_once", "damage::a_page_that_changes_after_it_was_verified_is_never_read"),
+    disk("scrub_reads_nothing", "damage::a_scrub_finds_damage_that_nobody_reads"),
+    disk("lost_file_unnoticed", "damage::a_lost_file_is_noticed_even_if_it_is_written_first"),
+    disk(
+        "snapshot_sent_unchecked",
+        "damage::rows_that_do_not_match_the_state_hash_end_no_snapshot",
+    ),
+    disk("rule_assertion_fails", "damage::an_order_of_any_size_is_decided"),
+    nodes(
+        "snapshot_taken_unchecked",
+        "firstcome_raft",
+        "network::tests::a_damaged_snapshot_is_discarded",
+    ),
+    nodes("rollback_unnoticed", "raft", "forgetting::a_node_that_was_set_back_does_not_vote"),
+    nodes(
+        "lost_entries_unnoticed",
+        "raft",
+        "forgetting::a_follower_without_its_acknowledged_entries_stops",
+    ),
+    nodes("conflict_unnoticed", "raft", "forgetting::the_only_true_copy_is_not_overwritten"),
+    nodes("later_backup_ignored", "raft", "forgetting::a_lone_node_behind_its_backup_stays_closed"),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),
 ];

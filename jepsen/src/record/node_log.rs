@@ -12,7 +12,8 @@ use anyhow::Context;
 use super::timestamp;
 
 /// Words that a healthy node never logs, in lower case. A thread that panicked logs `bug: ...`.
-pub const ALARMS: &[&str] = &["panic", "\"bug: ", " bug: ", "invariant", "corrupt"];
+pub const ALARMS: &[&str] =
+    &["panic", "\"bug: ", " bug: ", "invariant", "corrupt", "starting over to repair"];
 /// How many alarms of one run are kept.
 const ALARMS_MAX: usize = 1_000;
 /// Longer lines are cut for display.

@@ -27,6 +27,13 @@ const BUG: &str = "FIRSTCOME_FAULT_BUG";
 const SPARES: usize = 2;
 /// Small enough for several snapshots within a minute, and for a node that was away to need one.
 const TEST_SIZES: &[&str] = &["snapshot.entries=100", "snapshot.retain_entries=50"];
+/// Lets a run see several repairs, and makes nodes read their pages from the disk.
+const QUICK_REPAIR: &[&str] = &[
+    "storage.repair=true",
+    "storage.scrub_every=2s",
+    "storage.state_cache=1MiB",
+    "autopilot.promote_after=0s",
+];
 /// Turned off under `netns`: nodes exempt only loopback clients, so ours would mostly get 429.
 const RATE_LIMITS: &[&str] = &[
     "public_read_ip",
@@ -101,7 +108,7 @@ pub const fn network_word(nemesis: Nemesis, options: &FaultOptions) -> &'static 
 
 /// Whether a nemesis breaks links.
 const fn breaks_network(nemesis: Nemesis) -> bool {
-    matches!(nemesis, Nemesis::Partition | Nemesis::Link | Nemesis::Chaos)
+    matches!(nemesis, Nemesis::Partition | Nemesis::Link | Nemesis::Chaos) || nemesis.needs_repair()
 }
 
 /// A cluster for a nemesis, ready to start, and what can be broken on it.
@@ -147,6 +154,9 @@ pub fn prepare(
     if small_disks {
         // By default, all of such a disk counts as almost full.
         settings.push("disk.low=8MiB".to_owned());
+    }
+    if nemesis.needs_repair() {
+        settings.extend(QUICK_REPAIR.iter().map(|&text| text.to_owned()));
     }
     let has_certs = options.certs || nemesis == Nemesis::Certs;
     if has_certs {

@@ -228,7 +228,7 @@ impl FaultInjector for BitFlip {
 }
 
 /// The last file of a kind: `state.redb`, or the file of the log that was written last.
-fn newest(dir: &Path, kind: &str) -> anyhow::Result<PathBuf> {
+pub(super) fn newest(dir: &Path, kind: &str) -> anyhow::Result<PathBuf> {
     let mut names = Vec::new();
     for entry in fs::read_dir(dir)? {
         names.push(entry?.file_name());

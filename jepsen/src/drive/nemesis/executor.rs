@@ -133,7 +133,9 @@ fn run_to_the_end(
     while left.peek().is_some() || !open.is_empty() {
         thread::sleep(TICK);
         context.check_exits()?;
-        while let Some(at) = open.iter().position(|fault| fault.until <= Instant::now()) {
+        while let Some(at) =
+            open.iter().position(|fault| fault.until <= Instant::now() && !fault.injector.lingers())
+        {
             end(open.remove(at), context, took_effect);
         }
         // A fault that was slow to begin delays the next one of its kind: they must not overlap.

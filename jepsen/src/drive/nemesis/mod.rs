@@ -15,6 +15,8 @@
 //! | `link` | proxy: delay and jitter, narrow, stall; netns: loss |
 //! | `power` | SIGKILL of a fault build, whose unsynced writes die with it: one, a minority, all |
 //! | `disk` | full, slow, EIO, a bit flipped in a stopped node's file |
+//! | `rollback` | the leader or any node goes back to an earlier copy of its directory; with kills and partitions |
+//! | `damage` | files of a running node get flipped bits or zeroed blocks, or are cut or deleted; with kills and partitions |
 //! | `failpoint` | a panic or a sleep at a named point of the product |
 //! | `clock` | jump, drift, strobe of one node or a minority |
 //! | `membership` | grow to five and back, remove the leader, replace a wiped node, transfer |
@@ -41,6 +43,7 @@ mod call_off;
 mod certs;
 mod clock;
 mod context;
+mod damage;
 mod disk;
 mod draw;
 mod failpoint;
@@ -85,6 +88,10 @@ pub enum Nemesis {
     Power,
     /// Full, slow, failing and damaged disks.
     Disk,
+    /// A node goes back to an earlier copy of its directory, amid kills and partitions.
+    Rollback,
+    /// The files of a running node are damaged, amid kills and partitions.
+    Damage,
     /// Panics and sleeps inside a node (fault build).
     Failpoint,
     /// Wrong clocks.
@@ -125,6 +132,11 @@ impl Nemesis {
         matches!(self, Self::Power | Self::Disk | Self::Failpoint | Self::Clock)
     }
 
+    /// Whether its victims must repair themselves.
+    pub const fn needs_repair(self) -> bool {
+        matches!(self, Self::Rollback | Self::Damage)
+    }
+
     /// Whether it takes copies of the data, which become clusters after the run.
     pub const fn takes_copies(self) -> bool {
         matches!(self, Self::Backup | Self::Recover)
@@ -158,6 +170,8 @@ impl Nemesis {
             Self::Link => "link",
             Self::Power => "power",
             Self::Disk => "disk",
+            Self::Rollback => "rollback",
+            Self::Damage => "damage",
             Self::Failpoint => "failpoint",
             Self::Clock => "clock",
             Self::Membership => "membership",
@@ -197,6 +211,11 @@ trait FaultInjector {
         Ok(())
     }
 
+    /// Whether the fault must stay active beyond its planned end.
+    fn lingers(&self) -> bool {
+        false
+    }
+
     /// Undoes the fault; returns what was observed.
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome>;
 }
@@ -217,6 +236,8 @@ fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
         }
         Fault::Link { shape, .. } => Box::new(link::DegradedLinks::new(nodes, *shape)),
         Fault::Disk { mode } => disk::injector(*mode, nodes, planned.node as u64),
+        Fault::Rollback => Box::new(damage::BadData::new(first, None)),
+        Fault::Damage { mode, draw } => Box::new(damage::BadData::new(first, Some((*mode, *draw)))),
         Fault::Failpoint { name, action, ms } => {
             Box::new(failpoint::Failpoint::new(nodes, name, *action, *ms))
         }

@@ -46,7 +46,7 @@ fn explains(fault: &Injected<'_>, line: &Line, at: Option<u64>) -> bool {
     } else if text.contains("bug: ") {
         return false;
     } else {
-        &["flip", "eio"]
+        &["flip", "eio", "damage", "rollback"]
     };
     fault.is(words) && fault.is_on(&line.node) && at.is_none_or(|at| fault.shows_at(at))
 }

@@ -51,7 +51,8 @@ pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'s
         Nemesis::Upgrade => vec!["forward", "back"],
         Nemesis::Replace => vec!["leader", "one", "dead", "interrupted"],
         Nemesis::Backup => vec!["leader_killed", "source_killed"],
-        Nemesis::Recover | Nemesis::Certs => vec!["leader", "one"],
+        Nemesis::Damage => vec!["bits", "delete", "zeros", "cut"],
+        Nemesis::Rollback | Nemesis::Recover | Nemesis::Certs => vec!["leader", "one"],
         Nemesis::Abuse => vec!["scans", "waits", "mute", "junk", "reconnects"],
     }
 }
@@ -76,6 +77,7 @@ pub fn draw(request: &PlanRequest) -> DrawnPlan {
             vec![Nemesis::Partition, Nemesis::Link, Nemesis::Abuse],
             vec![Nemesis::Membership, Nemesis::Clock],
         ],
+        one if one.needs_repair() => vec![vec![one], vec![Nemesis::Kill, Nemesis::Partition]],
         one => vec![vec![one]],
     };
     for (number, kinds) in (0..).zip(tracks) {
@@ -139,8 +141,10 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
         }
         // A disk is not destroyed while another one is lost, so chaos cannot promise this fault.
         // Nor can a short run promise the step `draw`, which lasts one commit.
+        // Kills and partitions delay repairs, so there only the first two faults are promised.
         let may_be_left_out = (in_chaos && modes.as_slice() == ["bit_flip"])
-            || (aims && floor < all && *mode == "draw");
+            || (aims && floor < all && *mode == "draw")
+            || (request.nemesis.needs_repair() && turn > 1);
         if turn < all.min(floor.max(1)) && !may_be_left_out {
             let kind = kind.name();
             let required = if in_chaos { kind.to_owned() } else { format!("{kind}/{mode}") };

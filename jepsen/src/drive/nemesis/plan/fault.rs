@@ -40,6 +40,20 @@ pub enum DiskFault {
     BitFlip,
 }
 
+/// What happens to a file of a running node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FileDamage {
+    /// A bit is flipped in many of its pages.
+    Flip,
+    /// Many of its pages become zeros.
+    Zero,
+    /// It loses its second half.
+    Cut,
+    /// It is deleted.
+    Delete,
+}
+
 /// What happens at a failpoint.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -153,6 +167,15 @@ pub enum Fault {
         /// What is wrong with it.
         mode: DiskFault,
     },
+    /// A node goes back to an earlier copy of its directory.
+    Rollback,
+    /// A file of a running node is damaged.
+    Damage {
+        /// How.
+        mode: FileDamage,
+        /// Chooses the file and the places in it.
+        draw: u64,
+    },
     /// A failpoint.
     Failpoint {
         /// Its name.
@@ -243,6 +266,8 @@ impl PlannedFault {
             Fault::Partition { .. } => Nemesis::Partition,
             Fault::Link { .. } => Nemesis::Link,
             Fault::Disk { .. } => Nemesis::Disk,
+            Fault::Rollback => Nemesis::Rollback,
+            Fault::Damage { .. } => Nemesis::Damage,
             Fault::Failpoint { .. } => Nemesis::Failpoint,
             Fault::Clock { .. } | Fault::Advance { .. } => Nemesis::Clock,
             Fault::Membership { .. } => Nemesis::Membership,
@@ -263,6 +288,7 @@ impl PlannedFault {
             | Fault::Stop
             | Fault::Cold
             | Fault::Power
+            | Fault::Rollback
             | Fault::Recover
             | Fault::Certs
             | Fault::Wan { .. } => self.target.name(),
@@ -283,6 +309,12 @@ impl PlannedFault {
                 DiskFault::Slow => "slow",
                 DiskFault::Eio => "eio",
                 DiskFault::BitFlip => "bit_flip",
+            },
+            Fault::Damage { mode, .. } => match mode {
+                FileDamage::Flip => "bits",
+                FileDamage::Zero => "zeros",
+                FileDamage::Cut => "cut",
+                FileDamage::Delete => "delete",
             },
             Fault::Failpoint { action, .. } => match action {
                 FailpointAction::Panic => "panic",
@@ -328,6 +360,8 @@ impl PlannedFault {
                 | Fault::Clock { .. }
                 | Fault::Advance { .. }
                 | Fault::Abuse { .. }
+                | Fault::Rollback
+                | Fault::Damage { .. }
                 | Fault::Membership { step: MembershipChange::Transfer | MembershipChange::Grow }
         )
     }

@@ -20,8 +20,8 @@ use crate::seed::Seed;
 
 pub use self::draw::draw;
 pub use self::fault::{
-    ClockError, Cut, DiskFault, FailpointAction, Fault, MembershipChange, Misuse, PlannedFault,
-    Replacement,
+    ClockError, Cut, DiskFault, FailpointAction, Fault, FileDamage, MembershipChange, Misuse,
+    PlannedFault, Replacement,
 };
 pub use self::target::Target;
 

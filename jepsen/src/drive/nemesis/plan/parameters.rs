@@ -1,8 +1,8 @@
 //! Draws the parameters of one fault.
 
 use super::fault::{
-    ClockError, Cut, DiskFault, FailpointAction, Fault, MembershipChange, Misuse, PlannedFault,
-    Replacement,
+    ClockError, Cut, DiskFault, FailpointAction, Fault, FileDamage, MembershipChange, Misuse,
+    PlannedFault, Replacement,
 };
 use super::{PlanRequest, Target};
 use crate::drive::cluster::network::{CutMode, Shape};
@@ -100,6 +100,16 @@ pub(super) fn draw_fault(
                 _ => (DiskFault::BitFlip, Target::One),
             };
             (target, (2_500, 4_000), Fault::Disk { mode: spoiled })
+        }
+        Nemesis::Rollback => (named, (7_000, 9_000), Fault::Rollback),
+        Nemesis::Damage => {
+            let mode = match mode {
+                "zeros" => FileDamage::Zero,
+                "cut" => FileDamage::Cut,
+                "delete" => FileDamage::Delete,
+                _ => FileDamage::Flip,
+            };
+            (leader_mostly, (7_000, 9_000), Fault::Damage { mode, draw: seed.draw() })
         }
         Nemesis::Failpoint => {
             // In chaos the failpoint cannot cause a snapshot or a membership change.
