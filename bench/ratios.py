@@ -44,6 +44,8 @@ RATIOS = [
     ("wrk", "pg-units-sync"),
     ("sold-out", "livez"),
     ("wrk", "noop"),
+    ("scrub", "wrk"),
+    ("scrub", "wrk-other"),
     ("real", "plain"),
     ("sale", "noop"),
     ("sale-local", "noop"),
@@ -273,6 +275,13 @@ def buy(binary: Path, seconds: int, nodes: int = 3) -> Run:
         return wrk(f"{leader}/v1/orders", seconds, BUY % ("tokens", "buy-", sale))
 
 
+def buy_during_scrubs(binary: Path, seconds: int) -> Run:
+    """Measures purchases while every node starts a new scrub as soon as its last one has ended."""
+    with shop(binary), Path("cluster/cluster.toml").open("a") as settings:
+        settings.write('storage.scrub_every = "1s"\n')
+    return buy(binary, seconds)
+
+
 def read(binary: Path, seconds: int, path: str, connections: int = 64) -> Run:
     with shop(binary) as (leader, sale):
         # For a second after a write, a busy node sheds anonymous reads.
@@ -345,6 +354,7 @@ def rows_of(binary: Path, seconds: int, buyers: str) -> dict[str, Callable[[], R
         "plain": partial(bench, binary, seconds),
         "real": partial(bench, binary, seconds, "--real-buyers", buyers),
         "wrk": partial(buy, binary, seconds),
+        "scrub": partial(buy_during_scrubs, binary, seconds),
         "one": partial(buy, binary, seconds, 1),
         "forms": partial(forms, binary, seconds),
         "sold-out": partial(sold_out, binary, seconds),
@@ -375,7 +385,8 @@ def main() -> None:
     rows: dict[str, Callable[[], Run]] = {row: partial(peer, build / "release/peers", row, args.seconds) for row in PEERS}
     for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
         rows[name] = row
-        if args.other:
+        # Releases before 0.6.0 have no scrub.
+        if args.other and name != "scrub":
             rows[f"{name}-other"] = rows_of(args.other, args.seconds, args.buyers)[name]
     runs: dict[str, list[Run]] = {name: [] for name in (args.only.split(",") if args.only else rows)}
     if not runs.keys() <= rows.keys():

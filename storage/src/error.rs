@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use rustix::io::Errno;
+
 use crate::codec;
 
 /// Called once, with the error that poisoned a file, by whichever thread met it. It may run under
@@ -90,6 +92,13 @@ impl Error {
 
     pub(crate) fn corrupt(path: &Path, detail: impl Into<String>) -> Self {
         Self::Corrupt { path: path.to_owned(), detail: detail.into() }
+    }
+
+    /// Returns whether this is the error with which a read reports a bad sector, or a block that fails
+    /// the file system's own checksum.
+    pub(crate) fn may_be_bad_block(&self) -> bool {
+        let Self::Io { source, .. } = self else { return false };
+        matches!(Errno::from_io_error(source), Some(Errno::IO | Errno::BADMSG))
     }
 
     /// Returns a copy of the error, which a poisoned store returns from every later call.

@@ -55,6 +55,7 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
             assert_eq!(code(&save(file)), 64, "{command}: {file}");
             assert!(!directory.join(next_log).exists());
         }
+        assert_eq!(code(&save("data/n3/damage.json")), 64, "{command}");
         for file in ["log.1", "data/n3/nightly"] {
             write(file, "older");
             until("the file is saved", || (code(&save(file)) == 0).then_some(()));

@@ -1,10 +1,10 @@
 //! Keeps a mistyped output path from destroying a key or a node's data.
 
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use firstcome_input::secret;
 use firstcome_secrets::keys::MasterKey;
+use firstcome_storage::dir;
 
 use crate::exit::{Exit, ExitError};
 
@@ -41,15 +41,17 @@ fn follow_links(file: &Path) -> PathBuf {
     file.canonicalize().unwrap_or(file)
 }
 
-/// Checks whether a path names the identity, lock, log, databases or order archive in a
-/// data directory (see docs/internals/disk-format.md). Other files there do not count, because users
-/// may keep their own backups and exports in that directory.
+/// Checks whether a path names the identity, lock, log, databases, order archive or records of damage
+/// in a data directory (see docs/internals/disk-format.md). Other files there do not count, because
+/// users may keep their own backups and exports in that directory.
 fn is_node_data(file: &Path) -> bool {
     file.ancestors().take(2).any(|entry| {
-        let name = entry.file_name().and_then(OsStr::to_str).unwrap_or_default();
-        let is_log = name.strip_prefix("log.").is_some_and(|it| it.parse::<u64>().is_ok());
-        let is_data = is_log
-            || matches!(name, "node.json" | "LOCK" | "state.redb" | "blobs.redb" | "order-archive");
+        let name = entry.file_name().unwrap_or_default();
+        let is_data = dir::is_essential(name)
+            || matches!(
+                name.to_str(),
+                Some("LOCK" | "order-archive" | "peers.json" | "damage.json")
+            );
         is_data && entry.with_file_name("node.json").exists()
     })
 }

@@ -1,11 +1,14 @@
 //! What a node does once it has failed: it records the damage, tells its peers, and decides between an
 //! exit and a repair. The repair runs in a new process, which has none of the old files open.
 
-use firstcome_storage::dir::{self, IdentityState, quarantine};
+use std::time::Duration;
+
+use firstcome_storage::Error;
+use firstcome_storage::dir::{self, IdentityState, bad_blocks, quarantine};
 
 use super::calls::Call;
 use crate::core::options::Options;
-use crate::core::{Core, clock};
+use crate::core::{Core, clock, files};
 use crate::interface::fatal::{DamageKind, exit, storage_exit_code};
 use crate::interface::result::StartError;
 use crate::membership::bootstrap;
@@ -15,6 +18,8 @@ use crate::recovery::damage::{DamageRecord, Stage};
 
 /// The least time between two repairs of a node. A disk that fails more often should be replaced.
 const REPAIR_PAUSE_MS: i64 = 24 * 3_600_000;
+/// How long a node reads its files after an I/O error. A failing disk may not answer at all.
+const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
 pub(crate) async fn after_failure(core: &Core) -> bool {
@@ -22,6 +27,10 @@ pub(crate) async fn after_failure(core: &Core) -> bool {
     let now_ms = core.clock.now().get();
     if exit_code == exit::REMOVED {
         return after_removal(&core.options, core.roster(), now_ms).await;
+    }
+    if exit_code == exit::IO && core.options.repair {
+        core.withdraw().await;
+        return after_io_error(&core.options, core.roster(), now_ms).await;
     }
     let Some(kind) = core.fatal.damage() else { return false };
     let record = record(&core.options, (kind, reason), core.roster(), now_ms);
@@ -63,13 +72,16 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
         roster.node_id = Some(identity.node_id);
     }
     // A damaged `node.json` can look like another node's, and deleted files like no node at all.
-    let is_emptied = matches!(error, StartError::Storage(firstcome_storage::Error::Empty { .. }))
-        && remembered.is_some();
+    let is_emptied =
+        matches!(error, StartError::Storage(Error::Empty { .. })) && remembered.is_some();
     let is_damage =
         code == exit::CORRUPT || (code == exit::IDENTITY && has_wrong_checksum) || is_emptied;
+    let is_active = identity.is_none_or(|it| it.state == IdentityState::Active);
     let is_due = if code == exit::REMOVED {
         after_removal(options, roster, now_ms(options)).await
-    } else if is_damage && identity.is_none_or(|it| it.state == IdentityState::Active) {
+    } else if code == exit::IO && options.repair && is_active {
+        after_io_error(options, roster, now_ms(options)).await
+    } else if is_damage && is_active {
         let record =
             record(options, (DamageKind::Corrupt, error.to_string()), roster, now_ms(options));
         may_repair(options, &record).await && save(options, &record)
@@ -77,6 +89,21 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
         false
     };
     if is_due { StartError::RepairDue(error.to_string()) } else { error }
+}
+
+/// Records a repair if the disk still cannot read one of the node's files, because no restart would
+/// help then. Returns `false` after any other I/O error, such as a full disk.
+async fn after_io_error(options: &Options, roster: Roster, now_ms: i64) -> bool {
+    let (disk, path) = (options.disk.clone(), options.data_dir.clone());
+    let search = files::spawn_blocking(move || bad_blocks::find(&*disk, &path));
+    let Ok(Ok(Some(Error::Io { path, source }))) =
+        tokio::time::timeout(BAD_BLOCK_SEARCH_TIME, search).await
+    else {
+        return false;
+    };
+    let reason = format!("the disk cannot read {}: {source}", path.display());
+    let record = record(options, (DamageKind::Corrupt, reason), roster, now_ms);
+    may_repair(options, &record).await && save(options, &record)
 }
 
 /// Decides whether a node whose id was removed should join again instead of exiting, and records that.

@@ -1,5 +1,6 @@
 //! Nodes in one process, over real sockets and files: forming, failing, catching up.
 
+mod bad_blocks;
 mod cluster;
 mod due;
 mod early;

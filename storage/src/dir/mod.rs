@@ -21,10 +21,12 @@
 //! made leaves one that may be made again, and a directory that lost its `node.json` is damaged,
 //! never new. Other files are none of our business.
 
+pub mod bad_blocks;
 pub mod quarantine;
 pub mod quorum;
 pub mod reserve;
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -340,6 +342,12 @@ impl DataDir {
     pub(crate) const fn check(&self) -> &PageCheck {
         &self.check
     }
+}
+
+/// Returns whether a file with this name holds a node's identity, its log or one of its databases.
+pub fn is_essential(name: &OsStr) -> bool {
+    [NODE_JSON, STATE_FILE, BLOBS_FILE].iter().any(|it| name == *it)
+        || chain::number(name).is_some()
 }
 
 fn is_leftover(name: &str) -> bool {

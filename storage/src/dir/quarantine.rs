@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 
 use firstcome_fault::{Point, reach};
 
-use super::{BLOBS_FILE, CREATING, INDEX_FILE, NODE_JSON, STATE_FILE, is_leftover};
+use super::{CREATING, INDEX_FILE, is_essential, is_leftover};
 use crate::disk::Disk;
-use crate::segment::chain;
 
 const PREFIX: &str = "damaged-";
 
@@ -35,9 +34,7 @@ pub fn move_files(disk: &dyn Disk, dir: &Path, at_ms: i64) -> io::Result<()> {
         let text = name.to_str().unwrap_or_default();
         if is_leftover(text) || text == INDEX_FILE {
             disk.remove(&dir.join(name))?;
-        } else if [NODE_JSON, STATE_FILE, BLOBS_FILE].contains(&text)
-            || chain::number(&name).is_some()
-        {
+        } else if is_essential(&name) {
             disk.rename(&dir.join(&name), &folder.join(&name))?;
             disk.sync_dir(&folder)?;
             reach(Point::RepairStep);

@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -137,6 +138,8 @@ struct Inner {
     inodes: Inode,
     calls: u64,
     fault: Option<Fault>,
+    /// The bytes that cannot be read, by file.
+    bad_blocks: BTreeMap<Inode, Range<u64>>,
     free_bytes: Option<u64>,
 }
 
@@ -255,6 +258,14 @@ impl SimDisk {
     /// error (5 is EIO, 28 is ENOSPC). Replaces any fault set before.
     pub fn fail_call(&self, call: u64, os_error: i32) {
         self.inner.lock().fault = Some(Fault { call, error: os_error });
+    }
+
+    /// Makes every read of these bytes of a file fail with EIO, as a bad sector does.
+    pub fn fail_reads(&self, path: &Path, bytes: Range<u64>) -> io::Result<()> {
+        let mut inner = self.inner.lock();
+        let inode = inner.inode(path)?;
+        inner.bad_blocks.insert(inode, bytes);
+        Ok(())
     }
 
     /// Checks whether the operation that `fail_call` selected has been reached.
@@ -443,6 +454,10 @@ impl DiskFile for SimFile {
 
     fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         let inner = self.inner.lock();
+        let is_hit = |bad: &Range<u64>| bad.start < offset + out.len() as u64 && offset < bad.end;
+        if inner.bad_blocks.get(&self.inode).is_some_and(is_hit) {
+            return Err(io::Error::from_raw_os_error(5));
+        }
         let start = usize::try_from(offset).map_err(io::Error::other)?;
         let bytes = inner
             .image

@@ -76,9 +76,15 @@ impl Log {
         let is_last = index.segments.back().is_some_and(|last| last.number == segment.number);
         let end = is_last.then_some(index.end);
         drop(index);
-        if let Some(at) = segment.first_damage(end)? {
-            let error = Error::corrupt(&segment.path, format!("the frame at {at} is not intact"));
-            self.shared().record_damage(segment.number, at, &error);
+        let damage = match segment.first_damage(end) {
+            // The place is unknown, so every entry in the file counts as damaged.
+            Err(error) if error.may_be_bad_block() => {
+                Some((u64::MAX, "the disk cannot read it".to_owned()))
+            }
+            found => found?.map(|at| (at, format!("the frame at {at} is not intact"))),
+        };
+        if let Some((at, detail)) = damage {
+            self.shared().record_damage(segment.number, at, &Error::corrupt(&segment.path, detail));
         }
         Ok(Some((segment.number, segment.size())))
     }

@@ -11,7 +11,7 @@
 //! and was synced before. So after a crash only the last frame can be incomplete, with whole
 //! sectors of zeros in it. Anything else that does not match its checksum is damage.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub(super) fn name(number: u64) -> String {
 }
 
 /// The number of the segment with this name, if it is the name of one.
-pub(crate) fn number(file_name: &OsString) -> Option<u64> {
+pub(crate) fn number(file_name: &OsStr) -> Option<u64> {
     let number = file_name.to_str()?.strip_prefix(PREFIX)?.parse().ok()?;
     (name(number).as_str() == file_name).then_some(number)
 }
@@ -247,7 +247,7 @@ pub(crate) type Open = fn(&dyn Disk, &Path) -> std::io::Result<Arc<dyn DiskFile>
 /// Reads the log of a directory and checks every frame; writes nothing.
 pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<LoadedLog, Error> {
     let names = disk.list(dir).map_err(|error| Error::io(dir, error))?.unwrap_or_default();
-    let mut numbers: Vec<u64> = names.iter().filter_map(number).collect();
+    let mut numbers: Vec<u64> = names.iter().filter_map(|name| number(name)).collect();
     if numbers.is_empty() && names.iter().any(|name| name == "log.redb") {
         let detail = "a development build before 0.1.0 wrote this directory, in a format that no \
                       release reads; start with a new one";

@@ -34,7 +34,8 @@ fn intact_end(
     owner: &FileIdentity,
     error: &Error,
 ) -> Option<LoadedLog> {
-    let mut numbers: Vec<u64> = disk.list(dir).ok()??.iter().filter_map(chain::number).collect();
+    let mut numbers: Vec<u64> =
+        disk.list(dir).ok()??.iter().filter_map(|name| chain::number(name)).collect();
     numbers.sort_unstable();
     // The position among `numbers`, and the offset in that segment, from which to try next.
     let (mut first, mut at) = (0, 0);

@@ -3,16 +3,21 @@
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use firstcome_domain::order::Order;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{OrderId, View as _};
+use firstcome_sim_disk::SimDisk;
+use firstcome_storage::dir::bad_blocks;
 use firstcome_storage::log::Mark;
 use firstcome_storage::state::Scrub;
 use firstcome_storage::{DataDir, Error, Log, LogOptions, State, StateOptions};
 use redb::ReadableTable as _;
 
-use crate::shop::{LOG, STATE, buy, committed, create_product, done, entries, identity, product};
+use crate::shop::{
+    LOG, STATE, buy, committed, create_product, done, entries, file, identity, product, sim_path,
+};
 
 const ORDERS: u64 = 100;
 /// The encrypted address of every order. A row still decodes with a wrong bit in it.
@@ -25,25 +30,31 @@ struct Store {
 
 impl Store {
     fn open(home: &Path) -> Result<Self, Error> {
-        let dir = DataDir::open(home)?;
-        let log = Log::open_inline(&dir, LogOptions { segment_bytes: 4096, ..LOG })?;
-        let state =
-            State::open_inline(&dir, StateOptions { cache_bytes: 0, ..STATE }, log.clone())?;
+        Self::of(&DataDir::open(home)?)
+    }
+
+    fn of(dir: &DataDir) -> Result<Self, Error> {
+        let log = Log::open_inline(dir, LogOptions { segment_bytes: 4096, ..LOG })?;
+        let state = State::open_inline(dir, StateOptions { cache_bytes: 0, ..STATE }, log.clone())?;
         Ok(Self { state, log })
     }
 
-    /// Creates a store with a vote, a product and orders, which a checkpoint covers.
     fn filled() -> (tempfile::TempDir, Self) {
         firstcome_fault::install_for_prove();
         let home = tempfile::tempdir().unwrap();
         DataDir::create(home.path(), &identity()).unwrap();
         let store = Self::open(home.path()).unwrap();
-        store.log.save_vote("the vote".into(), done().0);
-        store.log.append(entries(0..1, 1), done().0);
-        store.state.apply(&[committed(0, 0, Some(create_product(1, 9_000)))], "".into()).unwrap();
-        (1..=ORDERS).for_each(|index| store.order(index, 1));
-        store.state.checkpoint().unwrap();
+        store.fill();
         (home, store)
+    }
+
+    /// Adds a vote, a product and orders, and saves a checkpoint.
+    fn fill(&self) {
+        self.log.save_vote("the vote".into(), done().0);
+        self.log.append(entries(0..1, 1), done().0);
+        self.state.apply(&[committed(0, 0, Some(create_product(1, 9_000)))], "".into()).unwrap();
+        (1..=ORDERS).for_each(|index| self.order(index, 1));
+        self.state.checkpoint().unwrap();
     }
 
     fn order(&self, index: u64, units: u32) {
@@ -119,6 +130,27 @@ fn a_scrub_finds_damage_that_nobody_reads() {
     assert_eq!(store.log.last_unreadable(), Some(5));
     flip(&home.path().join("state.redb"), ADDRESS);
     assert_damage(store.scrub());
+}
+
+#[test]
+fn a_bad_block_fails_a_scrub_only_if_it_holds_rows() {
+    let (disk, state) = (SimDisk::new(), file("state.redb"));
+    let dir = DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap();
+    let store = Store::of(&dir).unwrap();
+    store.fill();
+    assert!(bad_blocks::find(&disk, &sim_path()).is_none());
+
+    let bytes = disk.bytes_of(&state).unwrap();
+    let free = bytes.chunks(4096).rposition(|block| block == [0; 4096]).unwrap() as u64 * 4096;
+    disk.fail_reads(&state, free..free + 1).unwrap();
+    disk.fail_reads(&file("log.00000001"), 0..1).unwrap();
+    store.scrub().unwrap();
+    assert!(store.log.end_of_damage().is_some());
+
+    let used = bytes.windows(ADDRESS.len()).position(|part| part == ADDRESS).unwrap() as u64;
+    disk.fail_reads(&state, used..used + 1).unwrap();
+    assert!(matches!(store.scrub(), Err(Error::Io { .. })));
+    assert!(bad_blocks::find(&disk, &sim_path()).is_some());
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The hash of each block of a file, as it was first read or last written.
 
+use std::ops::Range;
+
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The size of redb's pages. With 8 bytes for each, the hashes of a GiB take 2 MiB.
@@ -52,6 +54,20 @@ impl BlockHashes {
                 *slot = *hash;
             }
         }
+    }
+
+    /// Returns the byte ranges of the blocks with a known hash, among the `len` bytes at `offset`.
+    pub(super) fn known_ranges(&self, offset: u64, len: usize) -> Vec<Range<usize>> {
+        let mut ranges: Vec<Range<usize>> = Vec::new();
+        let blocks = self.hashes.iter().enumerate().skip(to_usize(offset) / BLOCK_BYTES);
+        for (block, _) in blocks.take(len / BLOCK_BYTES).filter(|(_, hash)| **hash != UNKNOWN) {
+            let start = block * BLOCK_BYTES;
+            match ranges.last_mut() {
+                Some(last) if last.end == start => last.end += BLOCK_BYTES,
+                _ => ranges.push(start..start + BLOCK_BYTES),
+            }
+        }
+        ranges
     }
 
     /// Returns the offset of the first block that is known to have another hash.

@@ -105,31 +105,36 @@ impl WatchedFile {
         }
     }
 
-    /// Reads and verifies up to `len` bytes past the kernel's cache. Returns whether more follow.
+    /// Reads and verifies the known blocks among `len` bytes of a database, past the kernel's cache.
+    /// The other blocks are free space. Returns whether the file continues after these bytes.
     pub(super) fn scrub(&self, offset: u64, len: usize) -> io::Result<bool> {
-        let left = || self.written.lock().len.saturating_sub(offset);
-        let mut bytes = vec![0; usize::try_from(left()).map_or(len, |left| left.min(len))];
-        if bytes.is_empty() {
-            return Ok(false);
+        let known = self.hashes.as_ref().map(|it| it.lock().known_ranges(offset, len));
+        self.file.evict(offset, len as u64);
+        for range in known.unwrap_or_default() {
+            match self.read_at(range.start as u64, &mut vec![0; range.len()]) {
+                // Either redb has shrunk the file meanwhile, or `why_lost` reports the cut.
+                Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(false),
+                read => read?,
+            }
         }
-        self.file.evict(offset, bytes.len() as u64);
-        match self.read_verified(offset, &mut bytes, false) {
-            // Either redb has shrunk the file meanwhile, or `why_lost` reports the cut.
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(false),
-            read => read.map(|()| left() > len as u64),
-        }
+        Ok(self.written.lock().len > offset + len as u64)
+    }
+}
+
+impl DiskFile for WatchedFile {
+    fn len(&self) -> io::Result<u64> {
+        self.file.len()
     }
 
-    /// Reads bytes, and fails if a block among them has changed. With `learns`, unknown blocks are
-    /// remembered. A scrub leaves them unknown, because they are free space.
-    fn read_verified(&self, offset: u64, out: &mut [u8], learns: bool) -> io::Result<()> {
+    /// Fails if a block of a database has changed since it was first read or last written.
+    fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         let Some(hashes) = &self.hashes else { return self.file.read_at(offset, out) };
         let mut mismatch = || -> io::Result<Option<usize>> {
             let truncations = hashes.lock().truncations;
             self.file.read_at(offset, out)?;
             let found = block_hashes::hash(offset, out);
             let mut hashes = hashes.lock();
-            if learns && hashes.truncations == truncations {
+            if hashes.truncations == truncations {
                 hashes.learn(&found);
             }
             Ok(hashes.first_mismatch(&found))
@@ -143,16 +148,6 @@ impl WatchedFile {
         let damage =
             self.damage.get_or_init(|| format!("the page at {at} does not match its checksum"));
         Err(io::Error::new(io::ErrorKind::InvalidData, damage.clone()))
-    }
-}
-
-impl DiskFile for WatchedFile {
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
-    }
-
-    fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.read_verified(offset, out, true)
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
