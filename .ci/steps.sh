@@ -27,8 +27,14 @@ has_space() {
   done
 }
 
+# A few steps need less space than the whole gate. The command that repeats a gate after this check has
+# failed names the check itself, and needs as much as that gate did.
 check_disk() {
-  if [ "$mode" = quick ] || [ "${#named[@]}" -gt 0 ]; then has_space "$low_disk_gib"; else has_space "$full_gate_gib"; fi
+  if [ "$mode" = quick ] || [[ "${#named[@]}" -gt 0 && " ${named[*]} " != *" disk "* ]]; then
+    has_space "$low_disk_gib"
+  else
+    has_space "$full_gate_gib"
+  fi
 }
 
 # .ci/run calls this with the name of each step that fails.

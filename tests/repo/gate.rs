@@ -1,7 +1,8 @@
 //! The runner of the gate, `.ci/run`, with made-up steps.
 
 use std::fs;
-use std::process::Command;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::{Command, Output};
 
 use crate::files::{read, root};
 use crate::support::process::{code, stderr, stdout};
@@ -15,10 +16,22 @@ step broken gate build false && beside unit
 step dependent gate broken true
 step independent gate "" true
 step extra all build true
+failing_tests() { echo 'test result: FAILED. 1 passed; 2 failed' | record_tests; false; }
+step failing setup "" failing_tests
+step orphan setup "" bash -c 'while sleep 0.1; do :; done >/dev/null 2>&1 & echo "orphan $!"'
+hang() { echo "held back"; touch hanging; sleep 600; }
+interrupt_gate() { until [ -e hanging ]; do sleep 0.05; done; kill $$; sleep 600; }
+step interrupt setup "" interrupt_gate
+step hang setup "" hang && beside interrupt
 "#;
 
 /// Runs the gate with `STEPS`, and returns its exit code and its output.
 fn gate(arguments: &str) -> (i32, String) {
+    let output = run_gate(arguments);
+    (code(&output), stderr(&output) + &stdout(&output))
+}
+
+fn run_gate(arguments: &str) -> Output {
     let here = tempfile::tempdir().expect("a directory");
     let folder = here.path().join(".ci");
     fs::create_dir(&folder).expect("a folder");
@@ -26,8 +39,7 @@ fn gate(arguments: &str) -> (i32, String) {
     fs::write(folder.join("steps.sh"), STEPS).expect("a file");
     let mut bash = Command::new("bash");
     bash.arg(folder.join("run")).args(arguments.split_whitespace()).env_remove("CARGO_TARGET_DIR");
-    let output = bash.output().expect("bash");
-    (code(&output), stderr(&output) + &stdout(&output))
+    bash.output().expect("bash")
 }
 
 #[test]
@@ -39,6 +51,29 @@ fn a_failure_in_the_background_fails_the_gate_and_names_the_steps_that_are_left(
         assert!(text.contains(&format!(".ci/run {left}\n")), "{text}");
         assert!(text.contains("2.5 s  slow") && text.ends_with("3 passed, 1 failed\n"), "{text}");
     }
+}
+
+#[test]
+fn a_failed_step_without_tests_is_counted_beside_failed_tests() {
+    let (_, text) = gate("--all broken failing");
+    assert!(text.ends_with("1 passed, 3 failed\n"), "{text}");
+}
+
+#[test]
+fn no_process_outlives_its_step() {
+    let (_, text) = gate("orphan");
+    let id = text.lines().find_map(|line| line.strip_prefix("orphan ")).expect("its id");
+    // A process that has ended has no command line, even if nobody has waited for it yet.
+    assert!(fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default().is_empty(), "{text}");
+}
+
+#[test]
+fn an_interrupted_gate_shows_what_was_running_and_ends_with_the_signal() {
+    let output = run_gate("interrupt hang");
+    let text = stdout(&output);
+    assert_eq!(output.status.signal(), Some(15), "{text}");
+    assert!(text.contains("held back\n==> hang: stopped"), "{text}");
+    assert!(text.contains(".ci/run interrupt hang\n") && text.ends_with(" 1 failed\n"), "{text}");
 }
 
 #[test]
