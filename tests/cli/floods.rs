@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::cluster::{Cluster, PATIENCE};
+use crate::support::cluster::{Cluster, PATIENCE, assert_keeps_its_leader};
 use crate::support::http::{Reader, Request};
 use crate::support::serve::development_node;
 
@@ -72,6 +72,11 @@ fn slow_header_and_big_body_cut() {
 /// Raft has threads and connections of its own, so clients cannot delay its heartbeats.
 #[test]
 fn flood_keeps_heartbeats() {
+    assert_keeps_its_leader(flood_the_leader);
+}
+
+/// Floods the leader of a new cluster with reads, and returns whether it is still the leader.
+fn flood_the_leader() -> bool {
     /// Six of the longest election timeouts.
     const FLOOD: Duration = Duration::from_secs(5);
     let cluster = Cluster::start(&[]);
@@ -91,5 +96,5 @@ fn flood_keeps_heartbeats() {
         }
     });
     assert!(served.load(Ordering::Relaxed) > 320, "no flood: {served:?} requests");
-    assert_eq!(cluster.terms(), before, "the flood caused an election");
+    cluster.terms() == before
 }

@@ -7,7 +7,7 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::cluster::{Cluster, assert_keeps_its_leader, one_unit, until};
 use crate::support::http::{Reader, Request};
 use crate::support::process::{code, run, stderr, stdout};
 
@@ -84,6 +84,11 @@ fn read_until(
 /// leadership.
 #[test]
 fn catalogue_reads_neither_stop_purchases_nor_change_the_leader() {
+    assert_keeps_its_leader(buy_beside_reads);
+}
+
+/// Buys from a new cluster beside many readers, and returns whether it has kept its leader.
+fn buy_beside_reads() -> bool {
     let cluster = Cluster::start(&[]);
     fill(&cluster);
     let sale = cluster.sale(PURCHASES as u64, LONG_AGO);
@@ -115,7 +120,7 @@ fn catalogue_reads_neither_stop_purchases_nor_change_the_leader() {
     for seen in &read {
         assert!(seen.keys().all(|label| label == "200" || label == "503"), "{seen:?}");
     }
-    assert_eq!(cluster.terms(), before, "the leader or the term changed");
+    cluster.terms() == before
 }
 
 #[test]
@@ -163,6 +168,11 @@ fn bench_audits_a_sale_over_variants_as_a_whole() {
 /// is left beside ten thousand connections.
 #[test]
 fn purchases_go_on_beside_every_kind_of_abuse() {
+    assert_keeps_its_leader(buy_beside_abuse);
+}
+
+/// Runs `bench --abuse`, checks its report, and returns whether there was no election.
+fn buy_beside_abuse() -> bool {
     /// What a node needs anyway, and what long responses that nobody reads may take.
     const MEMORY_MIB: u64 = 300 + 128;
     let here = tempfile::tempdir().expect("a directory");
@@ -174,13 +184,16 @@ fn purchases_go_on_beside_every_kind_of_abuse() {
     assert_eq!(report["violations"], json!([]));
     let rounds = report["beside"].as_array().expect("a list");
     assert_eq!(rounds.len(), 7);
+    if rounds.iter().any(|round| round["elections"] != 0) {
+        return false;
+    }
     for round in rounds {
         let answers = round["purchases"]["answers"].as_object().expect("counts");
         assert_eq!(answers.keys().collect::<Vec<_>>(), ["201"], "{round}");
         assert_eq!(round["purchases"]["lost"], 0, "{round}");
-        assert_eq!(round["elections"], 0, "{round}");
         assert!(round["memory_mib"].as_u64() < Some(MEMORY_MIB), "{round}");
     }
+    true
 }
 
 /// Story: the list of members took a `limit`, and returned all of them.

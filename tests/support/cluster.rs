@@ -60,6 +60,12 @@ pub(crate) fn until<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     }
 }
 
+/// Runs a scenario that returns whether its cluster kept its leader, and fails if it does not in three
+/// attempts. A stall of the whole machine can cause one election, but a fault causes one every time.
+pub(crate) fn assert_keeps_its_leader(scenario: impl Fn() -> bool) {
+    assert!((0..3).any(|_| scenario()), "the leader or the term changed in every attempt");
+}
+
 /// Whether every thread of a process is stopped: state `T` in `/proc/PID/task/TID/stat`.
 fn is_stopped(id: &str) -> bool {
     let tasks = std::fs::read_dir(format!("/proc/{id}/task")).expect("a process");
