@@ -71,6 +71,24 @@ fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
 }
 
 #[test]
+fn a_new_shop_keeps_the_backups_of_the_lost_one() {
+    let here = tempfile::tempdir().expect("a directory");
+    let flags = ["--set=backup.dir=saved", "--set=backup.every=1s", "--set=backup.keep=1"];
+    let start = || serving(firstcome(here.path(), &[SERVE, &flags].concat()));
+    let all = || backups(&here.path().join("saved"), "dev");
+    let node = start();
+    until("there is a backup", || all().pop());
+    drop(node);
+    let old = all();
+
+    fs::remove_dir_all(here.path().join("data")).expect("all data");
+    let _node = start();
+    let first = until("the new shop has a backup", || all().pop().filter(|it| !old.contains(it)));
+    until("it has deleted that one", || (!all().contains(&first)).then_some(()));
+    assert!(all().starts_with(&old), "{old:?}");
+}
+
+#[test]
 fn a_backup_is_overdue_from_when_it_was_due_until_it_is_made() {
     let here = tempfile::tempdir().expect("a directory");
     // The backup cannot be written while this is in the way.

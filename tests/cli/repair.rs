@@ -1,12 +1,16 @@
 //! Nodes that repair themselves, and those that must not.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+
+use serde_json::Value;
 
 use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::Request;
-use crate::support::process::{code, ok, run, stderr};
+use crate::support::process::{code, firstcome, ok, run, stderr, stdout};
 use crate::support::relay::Relay;
+use crate::support::serve::{SERVE, serving, terminate};
 
 /// Starts three nodes that repair themselves, and sells three units.
 fn shop() -> (Cluster, String) {
@@ -21,6 +25,90 @@ fn shop() -> (Cluster, String) {
 /// Deletes the directory of a running node, which may be adding a file just then.
 fn delete_directory(cluster: &Cluster, at: usize) {
     until("it is deleted", || fs::remove_dir_all(cluster.data(at)).ok());
+}
+
+/// Kills a node, and returns a copy of its directory.
+fn kill_and_copy(cluster: &mut Cluster, at: usize) -> PathBuf {
+    cluster.kill(&[at]);
+    let copy = cluster.directory().join("copy");
+    let copied = Command::new("cp").arg("-a").arg(cluster.data(at)).arg(&copy).status();
+    assert!(copied.expect("cp runs").success());
+    copy
+}
+
+fn set_back(cluster: &Cluster, at: usize, copy: &Path) {
+    delete_directory(cluster, at);
+    fs::rename(copy, cluster.data(at)).expect("the copy is in place");
+}
+
+/// Returns a stopped cluster in which only n1 has three more orders, and a damaged file. n2 was off
+/// while they were sold, and n3 was set back to before them.
+fn orders_only_on_a_damaged_node() -> (Cluster, String) {
+    let (mut cluster, sale) = shop();
+    cluster.insist("cluster transfer-leader --to n1");
+    let copy = kill_and_copy(&mut cluster, 2);
+    cluster.restart(&[2]);
+    cluster.kill(&[1]);
+    cluster.sell(0, &sale, 3);
+    let hash = Request::get("/v1/cluster/hash").by(&cluster.admin).send(cluster.api(0));
+    let revision = hash.expect("an answer").body["revision"].as_u64().expect("a revision");
+    until("n1 has stored both checkpoints", || {
+        let stored = fs::read(cluster.data(0).join("peers.json")).ok()?;
+        let stored: Value = serde_json::from_slice(&stored).ok()?;
+        let both = [&stored["positions"]["3"]["checkpoint"], &stored["checkpoint"][2]];
+        both.iter().all(|it| it.as_u64() >= Some(revision)).then_some(())
+    });
+    cluster.kill(&[0, 2]);
+    set_back(&cluster, 2, &copy);
+    drop(fs::remove_file(cluster.data(1).join("peers.json")));
+    fs::write(cluster.data(0).join("blobs.redb"), "damaged").expect("a file");
+    (cluster, sale)
+}
+
+#[test]
+fn a_node_that_waits_for_its_repair_still_reports_that_another_was_set_back() {
+    let (mut cluster, _) = orders_only_on_a_damaged_node();
+    cluster.spawn(0);
+    cluster.doctor_says(0, "blobs.redb is damaged");
+    cluster.spawn(2);
+    cluster.doctor_says(2, "older than member 1");
+    cluster.spawn(1);
+    cluster.doctor_says(1, "alarm data_damaged on n1");
+    cluster.doctor_says(1, "alarm data_damaged on n3");
+    assert!(cluster.old_files(0).is_empty() && cluster.old_files(2).is_empty());
+}
+
+#[test]
+fn a_damaged_node_is_not_repaired_from_a_majority_that_has_lost_its_orders() {
+    let (mut cluster, sale) = orders_only_on_a_damaged_node();
+    cluster.restart(&[1, 2]);
+    cluster.sell(1, &sale, 7);
+    cluster.spawn(0);
+    cluster.doctor_says(1, "alarm data_conflict on n1");
+    assert!(cluster.old_files(0).is_empty());
+}
+
+#[test]
+fn the_only_node_is_closed_if_its_log_archive_is_ahead() {
+    let here = tempfile::tempdir().unwrap();
+    let start =
+        || serving(firstcome(here.path(), &[SERVE, &["--set=backup.archive_dir=a"]].concat()));
+    assert_eq!(terminate(start().0), 0);
+    let (data, copy) = (here.path().join("data"), here.path().join("copy"));
+    assert!(Command::new("cp").arg("-a").arg(&data).arg(&copy).status().unwrap().success());
+    let (node, address, _log) = start();
+    ok(
+        here.path(),
+        &format!("product create --name Lamp --price 5EUR --stock 1 --url http://{address}"),
+    );
+    assert_eq!(terminate(node), 0);
+
+    fs::remove_dir_all(&data).unwrap();
+    fs::rename(copy, data).unwrap();
+    let (_node, address, _log) = start();
+    let alarms =
+        stdout(&run(here.path(), &["alarm", "list", "--url", &format!("http://{address}")]));
+    assert!(alarms.contains("stale_data") && alarms.contains("the log archive a has"), "{alarms}");
 }
 
 #[test]
@@ -62,18 +150,13 @@ fn a_repair_is_mailed_happens_once_a_day_and_keeps_the_old_files_for_two_weeks()
 fn a_learner_stays_one_even_if_it_is_set_back_to_before_its_repair() {
     let (mut cluster, _) = shop();
     cluster.insist("cluster demote n3 --yes");
-    cluster.kill(&[2]);
-    let copy = cluster.directory().join("copy");
-    assert!(
-        Command::new("cp").arg("-a").arg(cluster.data(2)).arg(&copy).status().unwrap().success()
-    );
+    let copy = kill_and_copy(&mut cluster, 2);
     cluster.restart(&[2]);
     delete_directory(&cluster, 2);
     assert_eq!(cluster.repaired(2, 3), (4, "learner".to_owned()));
 
     cluster.kill(&[2]);
-    delete_directory(&cluster, 2);
-    fs::rename(copy, cluster.data(2)).unwrap();
+    set_back(&cluster, 2, &copy);
     cluster.spawn(2);
     assert_eq!(cluster.repaired(2, 4), (5, "learner".to_owned()));
 
@@ -115,6 +198,8 @@ fn nodes_whose_directories_were_all_deleted_confirm_nothing_and_still_give_a_bac
     let (buyer, body) = (cluster.customers(1).remove(0), one_unit(&sale));
     for at in 0..3 {
         cluster.doctor_says(at, "may hold the last copy");
+        cluster.doctor_says(at, "it may have lost its files too");
+        cluster.doctor_says(at, "0 of 3 voters available");
         let answer =
             Request::post("/v1/orders", &body).by(&buyer).key("late").send(cluster.api(at));
         assert_eq!(answer.unwrap().status, 503);
@@ -138,4 +223,25 @@ fn without_the_setting_a_damaged_node_exits_and_doctor_recommends_it() {
     fs::remove_file(cluster.data(2).join("state.redb")).unwrap();
     assert_eq!(until("it exits", || cluster.exit_code(2)), 65);
     cluster.doctor_says(0, "because storage.repair is off");
+}
+
+#[test]
+fn recover_does_not_count_a_node_that_has_exited_with_damaged_data() {
+    let mut cluster = Cluster::start(&[]);
+    cluster.kill(&[0, 1, 2]);
+    let damaged = cluster.data(1).join("blobs.redb");
+    fs::write(&damaged, "damaged").unwrap();
+    cluster.spawn(1);
+    assert_eq!(until("it exits", || cluster.exit_code(1)), 65);
+    fs::remove_file(damaged).unwrap();
+
+    for name in ["n1", "n2"] {
+        let flags = [format!("--data-dir=data/{name}"), format!("--save={name}.json")];
+        run(cluster.directory(), &["recover", "plan", &flags[0], &flags[1]]);
+    }
+    let plan = ok(cluster.directory(), "recover plan n1.json n2.json");
+    assert!(plan.contains("n2 (damaged)"), "{plan}");
+    // The record ends with a start that finds the files intact.
+    cluster.restart(&[0, 1, 2]);
+    assert!(!cluster.data(1).join("damage.json").exists());
 }

@@ -50,7 +50,8 @@ impl Exit {
     pub fn advice(self) -> Option<&'static str> {
         match self {
             Self::Corrupt => Some(
-                "do not restart this node: keep the data directory as evidence and replace the node",
+                "do not restart this node: keep the data directory as evidence, and follow \
+                 `firstcome manual runbook/damaged-data`",
             ),
             Self::Removed => Some(
                 "to use this host again, run `sudo firstcome join` with a new token; to clear it, `sudo firstcome uninstall`",

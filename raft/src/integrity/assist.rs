@@ -5,10 +5,13 @@ use std::sync::Arc;
 use firstcome_domain::audit::command::AutomaticChange;
 
 use crate::core::{Core, files};
+use crate::interface::fatal::DamageKind;
 use crate::interface::plan::MembershipChange;
 use crate::membership::admin;
 use crate::monitor::report;
-use crate::network::protocol::{AdminRequest, BootstrapReply, RepairRequest, RepairStep, Roster};
+use crate::network::protocol::{
+    AdminRequest, BootstrapReply, Recollection, RepairRequest, RepairStep, Roster,
+};
 use crate::read_index;
 
 /// Answers a damaged node. `certified` is the member id in its certificate, if it has one.
@@ -25,8 +28,10 @@ pub(crate) async fn reply(
     {
         return BootstrapReply::Refused("its certificate does not allow that".to_owned());
     }
-    if let Some((id, damage)) = standing.node_id.zip(request.damage.clone()) {
-        core.memory.record_damage(id, damage);
+    if let Some(id) = standing.node_id
+        && !hear_member(core, id, request)
+    {
+        return BootstrapReply::Later;
     }
     let answer = match request.step {
         RepairStep::Report => Some(standing),
@@ -34,6 +39,27 @@ pub(crate) async fn reply(
         RepairStep::Remove => remove(core, request).await,
     };
     answer.map_or(BootstrapReply::Later, BootstrapReply::Standing)
+}
+
+/// Records the damage of member `id` for the alarm, and compares what it remembers with this node's
+/// data. Returns `false` if this node is out of date, or if the member has entries that it has lost.
+fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
+    let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
+    let is_current = core.memory.compare(id, &Recollection { reported, ..Recollection::default() });
+    let conflict = request.checkpoint.filter(|it| core.applied.history.contradicts(it.into_raft()));
+    match (request.damage.clone(), conflict) {
+        (Some((DamageKind::Corrupt | DamageKind::Forgotten, _)) | None, Some(last)) => {
+            let why = format!(
+                "its data is damaged, but it is not repaired, because it has confirmed changes up to \
+                 revision {} and the other nodes have lost some of them",
+                last.index()
+            );
+            core.memory.record_damage(id, (DamageKind::Conflict, why));
+        }
+        (Some(damage), _) => core.memory.record_damage(id, damage),
+        (None, None) => {}
+    }
+    is_current.is_ok() && conflict.is_none()
 }
 
 /// Returns `roster` with the caller's member id, or with none if the caller is not a member. It is

@@ -1,4 +1,7 @@
-//! The calls of a damaged node to its peers. They need none of its files.
+//! The calls of a damaged node to its peers. They need neither its log nor its databases.
+//!
+//! Each call also says what the node remembers, because it may be the only one that has seen a later
+//! state of another member.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,6 +11,7 @@ use futures_util::future::join_all;
 use crate::core::options::{Options, Peer};
 use crate::interface::fatal::DamageKind;
 use crate::membership::bootstrap;
+use crate::network::memory::Remembered;
 use crate::network::protocol::{
     BootstrapReply, BootstrapRequest, RepairRequest, RepairStep, Roster,
 };
@@ -34,6 +38,9 @@ pub(super) struct Call<'a> {
 
 impl Call<'_> {
     async fn send(&self, address: String, step: RepairStep) -> Option<Roster> {
+        let remembered = Remembered::read(&*self.options.disk, &self.options.data_dir)
+            .filter(|it| it.roster.cluster == self.roster.cluster)
+            .unwrap_or_default();
         let request = BootstrapRequest::Repair(RepairRequest {
             name: self.options.name.clone(),
             peer: self.options.peer.clone(),
@@ -41,6 +48,8 @@ impl Call<'_> {
             node_id: self.roster.node_id,
             damage: self.damage.clone(),
             step,
+            reported: remembered.positions,
+            checkpoint: remembered.checkpoint,
         });
         let peer = Peer { name: String::new(), api: String::new(), peer: address };
         match bootstrap::contact(self.options, &peer, &request).await {

@@ -34,14 +34,14 @@ pub(crate) async fn after_failure(core: &Core) -> bool {
     }
     let Some(kind) = core.fatal.damage() else { return false };
     let record = record(&core.options, (kind, reason), core.roster(), now_ms);
-    // A damaged file is found again at each start, but these kinds may leave no other trace.
     if kind != DamageKind::Corrupt {
+        // These kinds may leave no other trace, so they are recorded before anything else is done.
         save(&core.options, &record);
         // Earlier releases know only this mark.
         core.forbid_restart(IdentityState::Diverged);
     }
     core.withdraw().await;
-    may_repair(&core.options, &record).await && save(&core.options, &record)
+    decide_repair(&core.options, &record).await
 }
 
 /// Records the damage that made a start fail, if the node may repair it, and then returns
@@ -84,7 +84,7 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
     } else if is_damage && is_active {
         let record =
             record(options, (DamageKind::Corrupt, error.to_string()), roster, now_ms(options));
-        may_repair(options, &record).await && save(options, &record)
+        decide_repair(options, &record).await
     } else {
         false
     };
@@ -125,6 +125,15 @@ async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     let reason = "its disk was set back to a time before it last joined the cluster";
     let record = record(options, (DamageKind::Forgotten, reason.to_owned()), later, now_ms);
     may_repair(options, &record).await && save(options, &record)
+}
+
+/// Records the damage, and returns whether the next start will repair it. The record also keeps
+/// `recover` from counting the node, so it is left out only if no node's data is there anymore.
+async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
+    let repairs = may_repair(options, record).await;
+    let has_identity = dir::read_identity(&*options.disk, &options.data_dir).is_ok();
+    let is_recorded = (repairs || has_identity) && save(options, record);
+    repairs && is_recorded
 }
 
 /// Returns whether the node may repair this damage. If not, tells its peers and its log why.

@@ -18,7 +18,7 @@ use crate::interface::result::StartError;
 use crate::network::protocol::{RepairStep, Roster};
 use crate::recovery::damage::{DamageRecord, Stage};
 
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// Continues a recorded repair before the node opens its files, and changes `options` so that it
 /// joins. Waits for as long as there is no majority. Returns the record that still applies, if any.
@@ -81,6 +81,8 @@ async fn wait_for(
     options.starting.waits_for(format!("its data is damaged: {text}"));
     let call = Call { options, roster: &record.roster, damage: Some((record.kind, text)) };
     loop {
+        // Every peer must hear what this node remembers of it, before any of them confirms a step.
+        call.report().await;
         match call.confirmed(step).await {
             Some(roster)
                 if record.roster.cluster.is_none() || roster.cluster == record.roster.cluster =>

@@ -1,13 +1,14 @@
-//! Notices that a lone voter was set back, from a backup that is ahead of its log.
+//! Notices that a lone voter was set back, from a backup or a log archive that is ahead of its log.
 //!
 //! The node then starts closed: it answers reads and logins, and refuses every other command. That is
-//! recorded, because its log would soon grow past the backup. A restore or `recover` ends it.
+//! recorded, because its log would soon grow past them. A restore or `recover` ends it.
 
-use std::path::PathBuf;
+use std::path::Path;
 use std::time::Duration;
 
 use firstcome_fault::{Bug, armed};
 use firstcome_storage::backup::Backup;
+use firstcome_storage::log_archive::Archive;
 use firstcome_storage::{Error, Identity};
 
 use super::leave;
@@ -20,8 +21,8 @@ const SEARCH_TIME: Duration = Duration::from_secs(10);
 /// Closes the shop if it is out of date. This must run before the node stands for election.
 pub(crate) async fn check(core: &Core) -> Result<(), Error> {
     let (options, identity) = (&core.options, core.identity.clone());
-    let dir = options.backup_dir.clone();
-    if dir.is_empty() || armed(Bug::LaterBackupIgnored) {
+    let (backups, archive) = (options.backup_dir.clone(), options.archive.dir.clone());
+    if (backups.is_empty() && archive.is_empty()) || armed(Bug::LaterBackupIgnored) {
         return Ok(());
     }
     let voters = core
@@ -30,16 +31,17 @@ pub(crate) async fn check(core: &Core) -> Result<(), Error> {
     if !voters.await.is_ok_and(|voters| voters == [core.id()]) {
         return Ok(());
     }
-    let search = files::spawn_blocking(move || newest_backup(&dir, &identity));
-    let Ok(Ok(Some((revision, file)))) = tokio::time::timeout(SEARCH_TIME, search).await else {
+    let search = files::spawn_blocking(move || {
+        newest_backup(&backups, &identity).max(end_of_archive(&archive, &identity))
+    });
+    let Ok(Ok(Some((revision, copy)))) = tokio::time::timeout(SEARCH_TIME, search).await else {
         return Ok(());
     };
     let last = core.log.last_index().unwrap_or(0).max(core.applied.get());
     if revision > last {
         let why = format!(
-            "the shop is closed, because its data ends at revision {last}, but the backup {} has \
-             revision {revision}",
-            file.display()
+            "the shop is closed, because its data ends at revision {last}, but {copy} has \
+             revision {revision}"
         );
         let record = leave::record(
             options,
@@ -53,13 +55,20 @@ pub(crate) async fn check(core: &Core) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the highest revision among the backups of this node's history, and its file.
-fn newest_backup(dir: &str, own: &Identity) -> Option<(u64, PathBuf)> {
+/// Returns the highest revision among the backups of this node's history, and names that backup.
+fn newest_backup(dir: &str, own: &Identity) -> Option<(u64, String)> {
     let files = std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path());
     let revisions = files.filter(|file| file.is_file()).filter_map(|file| {
         let head = Backup::open(&file, None).ok()?.head().clone();
         let is_own = head.cluster_uuid == own.cluster_uuid && head.incarnation == own.incarnation;
-        is_own.then_some((head.revision, file))
+        is_own.then(|| (head.revision, format!("the backup {}", file.display())))
     });
     revisions.max()
+}
+
+/// Returns the last revision of this node's history in the log archive, and names that archive.
+fn end_of_archive(dir: &str, own: &Identity) -> Option<(u64, String)> {
+    let archive =
+        Archive::open(Path::new(dir), &own.cluster_uuid, own.incarnation, None).ok()??;
+    Some((archive.last_revision()?, format!("the log archive {dir}")))
 }

@@ -41,7 +41,7 @@ pub enum DamageKind {
     Forgotten,
     /// Its committed entries differ from those of a later leader. It may hold the only true copy.
     Conflict,
-    /// It is the only voter, and one of its backups is ahead of its log.
+    /// It is the only voter, and a backup or its log archive is ahead of its log.
     Stale,
 }
 

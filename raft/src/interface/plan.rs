@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::interface::status::{ClusterStatus, Member, MemberRole};
+use crate::interface::status::{ClusterStatus, DATA_DAMAGED, Member, MemberRole};
 
 /// A member whose log is at most this many entries behind the leader's is in sync.
 pub(crate) const SYNC_ENTRIES_MAX: u64 = 1000;
@@ -187,7 +187,8 @@ impl ClusterStatus {
                 _ => member.report.as_ref().is_some_and(|it| it.is_drained),
             };
             let lags = member.is_behind() || self.is_left_out(member);
-            member.is_reachable() && !lags && !is_drained
+            let is_damaged = member.conditions.contains_key(DATA_DAMAGED);
+            member.is_reachable() && !lags && !is_drained && !is_damaged
         });
         Quorum { voters: voters.count(), available: available.count() }
     }

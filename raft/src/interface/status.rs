@@ -56,7 +56,7 @@ pub const CLONED: &str = "cloned";
 pub const DATA_DAMAGED: &str = "data_damaged";
 /// The condition of a member that has stopped, because its committed entries differ from the others'.
 pub const DATA_CONFLICT: &str = "data_conflict";
-/// The condition of a lone voter that is closed, because one of its backups is ahead of its log.
+/// The condition of a lone voter that is closed, because a backup or its log archive is ahead of its log.
 pub const STALE_DATA: &str = "stale_data";
 /// The condition of a node that has skipped a command whose rule failed.
 pub const COMMAND_SKIPPED: &str = "command_skipped";

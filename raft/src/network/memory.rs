@@ -21,6 +21,7 @@ use crate::format::types;
 use crate::interface::fatal::{DamageKind, FatalErrorSlot};
 use crate::network::protocol::{Position, Recollection, Roster};
 use crate::store::applied::AppliedIndex;
+use crate::store::state_machine::meta_of;
 
 pub(crate) const FILE: &str = "peers.json";
 
@@ -29,7 +30,9 @@ pub(crate) const FILE: &str = "peers.json";
 pub(crate) struct Remembered {
     /// Lets a node find its peers when its log and state cannot be read.
     pub(crate) roster: Roster,
-    positions: BTreeMap<u64, Position>,
+    pub(crate) positions: BTreeMap<u64, Position>,
+    /// The last entry in this node's own checkpoint.
+    pub(crate) checkpoint: Option<LogId>,
     /// Why members have left, as they said themselves.
     damage: BTreeMap<u64, (DamageKind, String)>,
     leader_starts: Vec<LogId>,
@@ -127,10 +130,11 @@ impl PeerMemory {
         // A higher id may belong to a member that this node has yet to hear of.
         let newest = roster.members.keys().max().copied().unwrap_or(0);
         let is_kept = |id: &u64| *id > newest || roster.members.contains_key(id);
+        let checkpoint = meta_of(&self.state.checkpointed()).ok().and_then(|meta| meta.last);
         let mut remembered = self.remembered.lock();
         remembered.positions.retain(|id, _| is_kept(id));
         remembered.damage.retain(|id, _| is_kept(id));
-        Remembered { roster, leader_starts: self.leader_starts(), ..remembered.clone() }
+        Remembered { roster, checkpoint, leader_starts: self.leader_starts(), ..remembered.clone() }
     }
 
     /// Returns what member `id` is told on a new connection.

@@ -347,6 +347,10 @@ pub(crate) struct RepairRequest {
     /// What the receiver's alarm should say.
     pub(crate) damage: Option<(DamageKind, String)>,
     pub(crate) step: RepairStep,
+    /// The highest position that each member had reported to the caller.
+    pub(crate) reported: BTreeMap<u64, Position>,
+    /// The last entry in the caller's checkpoint, if it remembers that.
+    pub(crate) checkpoint: Option<LogId>,
 }
 
 /// What must be done before the answer to a [`RepairRequest`].

@@ -58,6 +58,11 @@ impl History {
         ids.into_iter().find(|id| replaces(id, &own) || replaces(&own, id))
     }
 
+    /// Returns whether this node has applied another entry in the place of the committed entry `id`.
+    pub(crate) fn contradicts(&self, id: LogId) -> bool {
+        self.first_conflict([id]).is_some() || self.starts().iter().any(|it| replaces(it, &id))
+    }
+
     /// Records that the rule of the entry at `index` has failed, and that it changed nothing.
     pub(crate) fn set_skipped(&self, index: u64) {
         self.0.lock().last_skipped = Some(index);

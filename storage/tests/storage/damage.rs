@@ -236,7 +236,8 @@ fn rows_that_do_not_match_the_state_hash_end_no_snapshot() {
 
 #[test]
 fn a_start_skips_damage_in_the_log_only_below_the_checkpoint() {
-    let damages: [(fn(&Path), bool); 7] = [
+    type Damage = fn(&Path);
+    let damages: [(Damage, bool); 7] = [
         (|home| flip_entry(home, 3), true),
         (|home| flip_entry(home, ORDERS), true),
         (|home| fs::remove_file(&segments(home)[0]).unwrap(), true),

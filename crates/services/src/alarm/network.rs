@@ -1,6 +1,7 @@
 //! The alarms that follow from the links between members, and from changes of leader.
 
 use firstcome_domain::Millis;
+use firstcome_raft::status::DATA_DAMAGED;
 use firstcome_raft::{ClusterStatus, LinkState, Member};
 
 /// This many elections within [`ELECTION_WINDOW_MS`] are too many. Transfers do not count.
@@ -22,8 +23,16 @@ pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<St
     let mut failing = failing(cluster, LinkState::Blocked);
     let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));
     let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
+    // Nodes that have lost their files do not answer each other, although they keep running.
+    let has_lost_files =
+        |it: &Member| it.id == cluster.node_id && it.conditions.contains_key(DATA_DAMAGED);
+    let warning = if cluster.members.iter().any(has_lost_files) {
+        "; it may have lost its files too, so run `firstcome doctor` there before you restart it"
+    } else {
+        ""
+    };
     (!member.is_reachable() && !is_cut)
-        .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
+        .then(|| format!("no response at {}{}{warning}", member.peer, why.unwrap_or_default()))
 }
 
 /// Returns an alarm text if the member is running, but other members cannot connect to it.

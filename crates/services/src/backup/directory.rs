@@ -5,6 +5,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use firstcome_storage::backup::Backup;
 use firstcome_storage::{Disk as _, Error, RealDisk};
 use xxhash_rust::xxh3::Xxh3;
 
@@ -66,10 +67,25 @@ impl Directory {
         .await
     }
 
-    pub(super) async fn list(&self) -> io::Result<Vec<String>> {
-        let dir = self.path.clone();
-        let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
-        run_blocking(move || fs::read_dir(dir)?.map(|entry| entry.map(name)).collect()).await
+    /// Returns the names of the backups, except those of another cluster than this one. They may be
+    /// all that is left of a shop whose host has started a new one.
+    pub(super) async fn list(&self, cluster_uuid: &str) -> io::Result<Vec<String>> {
+        let (dir, own) = (self.path.clone(), cluster_uuid.to_owned());
+        run_blocking(move || {
+            let mut names = Vec::new();
+            for entry in fs::read_dir(&dir)? {
+                names.push(entry?.file_name().to_string_lossy().into_owned());
+            }
+            let is_foreign = |name: &str| {
+                Backup::open(&dir.join(name), None).is_ok_and(|it| it.head().cluster_uuid != own)
+            };
+            Ok(names
+                .iter()
+                .filter(|it| it.contains(".backup") && !is_foreign(it))
+                .cloned()
+                .collect())
+        })
+        .await
     }
 
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {
@@ -135,6 +151,6 @@ mod tests {
         let directory = Directory::new(here.path(), 0);
         let error = directory.put("n1", "n1.backup", chunks).await.unwrap_err();
         assert!(error.to_string().contains("does not read back"), "{error}");
-        assert!(directory.list().await.unwrap().is_empty());
+        assert_eq!(fs::read_dir(here.path()).unwrap().count(), 0);
     }
 }

@@ -53,7 +53,7 @@ impl Schedule<'_> {
         let Self { node, store, options } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
         report(&self.progress(None, false));
-        let known = timeout(FIRST_LIST_TIME, store.list(node.name())).await;
+        let known = timeout(FIRST_LIST_TIME, store.list(node)).await;
         let known = known.ok().and_then(Result::ok).unwrap_or_default();
         let age = newest_age(&known, node.incarnation(), node.log_time());
         let mut progress = self.progress(age, self.is_remote().await);
@@ -195,7 +195,7 @@ impl Schedule<'_> {
     /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> io::Result<()> {
         let Self { node, store, options } = *self;
-        let own = store.list(node.name()).await?;
+        let own = store.list(node).await?;
         let Some(newest) = saved.or_else(|| self.newest(&own)) else { return Ok(()) };
         let expired_before = (!options.retention.is_zero())
             .then(|| node.log_time().plus(-millis(options.retention)));
@@ -206,7 +206,7 @@ impl Schedule<'_> {
         let Some(limit) = expired_before.filter(|_| saved.is_some()) else { return Ok(()) };
         let members = node.cluster(true).await.map_err(io::Error::other)?.members;
         let members: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
-        for name in store.names("n").await? {
+        for name in store.names(node, "n").await? {
             if retention::is_left_behind(&name, &members, (newest.incarnation, limit)) {
                 store.remove(&name).await?;
             }
@@ -233,7 +233,7 @@ impl Schedule<'_> {
             return;
         }
         let name = self.node.name();
-        let mut own = self.store.list(name).await.unwrap_or_default();
+        let mut own = self.store.list(self.node).await.unwrap_or_default();
         let Some(newest) = self.newest(&own) else { return };
         let wanted = if is_for_backup { directory.size_of(&newest.name(name)).await } else { 0 };
         own.sort();

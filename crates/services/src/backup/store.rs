@@ -37,17 +37,18 @@ impl Store {
     }
 
     /// Lists the file names in the backup store. A bucket returns only those that begin with
-    /// `prefix`, while a directory ignores `prefix` and returns all.
-    pub(super) async fn names(&self, prefix: &str) -> io::Result<Vec<String>> {
+    /// `prefix`, while a directory ignores `prefix`, and leaves out other clusters than that of `node`.
+    pub(super) async fn names(&self, node: &Node, prefix: &str) -> io::Result<Vec<String>> {
         match self {
-            Self::Directory(directory) => directory.list().await,
+            Self::Directory(directory) => directory.list(node.cluster_uuid()).await,
             Self::Bucket(bucket) => bucket.list(prefix).await,
         }
     }
 
     /// Returns a node's backups, of all incarnations.
-    pub(super) async fn list(&self, node: &str) -> io::Result<Vec<BackupId>> {
-        Ok(self.names(node).await?.iter().filter_map(|name| BackupId::parse(node, name)).collect())
+    pub(super) async fn list(&self, node: &Node) -> io::Result<Vec<BackupId>> {
+        let names = self.names(node, node.name()).await?;
+        Ok(names.iter().filter_map(|name| BackupId::parse(node.name(), name)).collect())
     }
 
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {

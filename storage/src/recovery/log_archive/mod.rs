@@ -177,6 +177,11 @@ impl Archive {
         self.folders.iter().filter_map(|files| Some(files.last()?.time)).max()
     }
 
+    /// Returns the highest revision in any file, by the file names.
+    pub fn last_revision(&self) -> Option<u64> {
+        self.folders.iter().filter_map(|files| Some(*files.last()?.revisions.end())).max()
+    }
+
     /// Returns the first revision at or after `revision` that no archive file covers. Goes by the
     /// file names, without reading the files.
     pub fn first_missing(&self, mut revision: u64) -> u64 {
