@@ -12,7 +12,6 @@ use crate::order::row::Order;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
-use crate::view::View as _;
 
 impl Rule for OrderAnnotate {
     const SINCE: Level = Feature::OrderNotes.level();
