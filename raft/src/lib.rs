@@ -66,6 +66,7 @@ pub use network::tls::{InvitationKey, MemberKey, PeerKeys};
 pub use node::Node;
 #[cfg(simulation)]
 pub use node::observe;
+pub use recovery::damage::why_refused;
 pub use recovery::look_ahead::{LaterActions, next_node_id};
 pub use recovery::recover::{Survivor, Unrecoverable, recover};
 pub use recovery::restore::{Restore, RestoreError, RestoreTarget};

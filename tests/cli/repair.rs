@@ -83,6 +83,10 @@ fn a_damaged_node_is_not_repaired_from_a_majority_that_has_lost_its_orders() {
     let (mut cluster, sale) = orders_only_on_a_damaged_node();
     cluster.restart(&[1, 2]);
     cluster.sell(1, &sale, 7);
+    let inspected = run(cluster.directory(), &["inspect", "log", "--data-dir=data/n1"]);
+    assert_eq!((code(&inspected), stdout(&inspected).matches("OrderCreate").count()), (65, 6));
+    // Only its log tells how far it was, as after a crash right after the last order.
+    fs::remove_file(cluster.data(0).join("peers.json")).unwrap();
     cluster.spawn(0);
     cluster.doctor_says(1, "alarm data_conflict on n1");
     assert!(cluster.old_files(0).is_empty());
@@ -105,10 +109,44 @@ fn the_only_node_is_closed_if_its_log_archive_is_ahead() {
 
     fs::remove_dir_all(&data).unwrap();
     fs::rename(copy, data).unwrap();
-    let (_node, address, _log) = start();
+    let (node, address, _log) = start();
     let alarms =
         stdout(&run(here.path(), &["alarm", "list", "--url", &format!("http://{address}")]));
     assert!(alarms.contains("stale_data") && alarms.contains("the log archive a has"), "{alarms}");
+    drop(node);
+    let checked = run(here.path(), &["verify", "local", "--data-dir=data"]);
+    assert!(code(&checked) == 65 && stdout(&checked).contains("is closed"), "{checked:?}");
+}
+
+#[test]
+fn the_only_node_drops_damaged_old_entries_and_backs_up_after_the_gap_in_its_archive() {
+    let here = tempfile::tempdir().unwrap();
+    let start = |more: &str| {
+        let flags: Vec<_> = more.split_whitespace().chain(["--set=backup.dir=saved"]).collect();
+        serving(firstcome(here.path(), &[SERVE, &flags].concat()))
+    };
+    let backups = || {
+        let files = fs::read_dir(here.path().join("saved")).into_iter().flatten().flatten();
+        files.filter(|it| it.path().extension().is_some_and(|it| it == "backup")).count()
+    };
+    let (node, ..) = start("--set=backup.archive_dir=a");
+    until("there is a backup", || (backups() == 1).then_some(()));
+    assert_eq!(terminate(node), 0);
+    let (node, address, _log) = start("");
+    ok(
+        here.path(),
+        &format!("product create --name Lantern --price 5EUR --stock 1 --url http://{address}"),
+    );
+    assert_eq!(terminate(node), 0);
+
+    let log = here.path().join("data/log.00000001");
+    let mut bytes = fs::read(&log).unwrap();
+    let at = bytes.windows(7).position(|it| it == b"Lantern").unwrap();
+    bytes[at] ^= 1;
+    fs::write(log, bytes).unwrap();
+    let (_node, address, _log) = start("--set=backup.archive_every=1s --set=backup.archive_dir=a");
+    assert!(ok(here.path(), &format!("product list --url http://{address}")).contains("Lantern"));
+    until("there is another backup", || (backups() == 2).then_some(()));
 }
 
 #[test]

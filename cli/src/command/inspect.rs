@@ -1,10 +1,11 @@
 //! `firstcome inspect ...`: reads the data directory of a stopped node; changes nothing.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use firstcome_raft::describe_entry;
-use firstcome_storage::inspect::Inspection;
+use firstcome_raft::{describe_entry, why_refused};
+use firstcome_storage::inspect::{Finding, Inspection, LogFiles};
+use firstcome_storage::{Error, RealDisk, dir};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::{output, rfc3339};
 use serde_json::{Value, json};
@@ -38,10 +39,16 @@ enum Verb {
 }
 
 pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
-    let inspection = Inspection::open(&args.data_dir)?;
+    let inspection = match (Inspection::open(&args.data_dir), &args.verb) {
+        (Err(damage @ Error::Corrupt { .. }), Verb::Log) => {
+            log_alone(&args.data_dir, json)?;
+            return Err(damage.into());
+        }
+        (opened, _) => opened?,
+    };
     match args.verb {
         Verb::Hash => hash(&inspection, json),
-        Verb::Log => log(&inspection, json),
+        Verb::Log => log(inspection.log_files()?, json),
         Verb::Tables => tables(&inspection, json),
         Verb::Check => check(&inspection, json),
     }
@@ -73,8 +80,14 @@ fn hash(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
     Ok(if applied.hash == recomputed { Exit::Done } else { Exit::Corrupt })
 }
 
-fn log(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
-    let log = inspection.log()?;
+/// Prints the log of a node whose databases cannot be opened.
+fn log_alone(data_dir: &Path, json: bool) -> anyhow::Result<Exit> {
+    let _lock = dir::take_lock(&RealDisk, data_dir)?;
+    log(&LogFiles::open(&RealDisk, data_dir)?, json)
+}
+
+fn log(files: &LogFiles, json: bool) -> anyhow::Result<Exit> {
+    let log = files.summary()?;
     let document = json!({
         "object": "log",
         "purged": log.purged.map(|mark| mark.index),
@@ -85,7 +98,7 @@ fn log(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
         "has_committed": log.committed.is_some(),
     });
     print(&document, json);
-    inspection.entries(0..u64::MAX, &mut |entry| {
+    files.entries(0..u64::MAX, &mut |entry| {
         let (index, bytes) = (entry.index, entry.bytes.len());
         match (describe_entry(&entry.bytes), json) {
             (Ok(known), true) => {
@@ -135,14 +148,16 @@ fn tables(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
 
 pub(super) fn check(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
     let revision = inspection.applied().revision.map_or(0, firstcome_domain::Revision::get);
-    report(inspection, revision, json)
+    let mut findings = inspection.check()?;
+    findings
+        .extend(why_refused(inspection).map(|detail| Finding { check: "start".into(), detail }));
+    Ok(report(&findings, revision, json))
 }
 
-/// Runs the consistency checks on the inspected rows and prints each finding. Returns
-/// `Exit::Corrupt` if there are any. `revision` is only shown in the summary.
-pub(super) fn report(inspection: &Inspection, revision: u64, json: bool) -> anyhow::Result<Exit> {
-    let findings = inspection.check()?;
-    for finding in &findings {
+/// Prints the findings of the consistency checks, and returns `Exit::Corrupt` if there are any.
+/// `revision` is only shown in the summary.
+pub(super) fn report(findings: &[Finding], revision: u64, json: bool) -> Exit {
+    for finding in findings {
         let (check, detail) = (&finding.check, &finding.detail);
         if json {
             let document = json!({"object": "finding", "check": check, "detail": detail});
@@ -158,5 +173,5 @@ pub(super) fn report(inspection: &Inspection, revision: u64, json: bool) -> anyh
             count => format!("{count} problems found at revision {revision}"),
         });
     }
-    Ok(if findings.is_empty() { Exit::Done } else { Exit::Corrupt })
+    if findings.is_empty() { Exit::Done } else { Exit::Corrupt }
 }

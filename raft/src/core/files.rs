@@ -42,21 +42,27 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
 /// older copy. If damage was skipped in the log, purges all that the checkpoint covers.
 pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error> {
     let last = meta_of(&state.applied())?.last;
-    let corrupt = |detail: &str| {
-        Err(Error::Corrupt { path: dir.path().to_owned(), detail: detail.to_owned() })
-    };
-    if log.purged().map(|mark| mark.index) > last.map(LogId::index) {
-        return corrupt("state.redb is older than the beginning of the log");
+    if let Some(detail) = mismatch(log.purged().as_ref(), log.vote().as_deref(), last) {
+        return Err(Error::Corrupt { path: dir.path().to_owned(), detail: detail.to_owned() });
     }
-    let vote = log.vote().and_then(|bytes| codec::decode::<Vote>(&bytes).ok());
-    let Some(last) = last else { return Ok(()) };
-    if vote.is_some_and(|vote| vote.into_raft().leader_id.term < last.term()) {
-        return corrupt("the log is older than state.redb");
-    }
-    if log.has_skipped_damage() {
+    if let Some(last) = last.filter(|_| log.has_skipped_damage()) {
         log.purge(Mark { index: last.index(), bytes: codec::encode(&last).into() }, Box::new(drop));
     }
     Ok(())
+}
+
+/// Says why a log with this purge mark and vote cannot belong to a checkpoint that ends with the entry
+/// `last`. Returns `None` if it can.
+pub(crate) fn mismatch(
+    purged: Option<&Mark>,
+    vote: Option<&[u8]>,
+    last: Option<LogId>,
+) -> Option<&'static str> {
+    if purged.map(|mark| mark.index) > last.map(LogId::index) {
+        return Some("state.redb is older than the beginning of the log");
+    }
+    let vote = codec::decode::<Vote>(vote?).ok()?;
+    (vote.into_raft().leader_id.term < last?.term()).then_some("the log is older than state.redb")
 }
 
 /// Runs `work` on tokio's blocking thread pool and returns its result. A simulation runs it inline.

@@ -18,6 +18,7 @@ pub(crate) struct LogArchive {
 #[derive(Default)]
 struct Progress {
     archived: u64,
+    gaps: u64,
     busy_since: Option<Instant>,
     error: Option<String>,
 }
@@ -36,6 +37,15 @@ impl LogArchive {
 
     pub(crate) fn archived(&self) -> u64 {
         self.progress.lock().archived
+    }
+
+    /// Returns how many gaps this process has left in the archive.
+    pub(crate) fn gaps(&self) -> u64 {
+        self.progress.lock().gaps
+    }
+
+    pub(crate) fn count_gap(&self) {
+        self.progress.lock().gaps += 1;
     }
 
     pub(crate) fn begin_round(&self) {

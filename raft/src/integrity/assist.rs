@@ -46,7 +46,7 @@ pub(crate) async fn reply(
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
     let is_current = core.memory.compare(id, &Recollection { reported, ..Recollection::default() });
-    let conflict = request.checkpoint.filter(|it| core.applied.history.contradicts(it.into_raft()));
+    let conflict = request.committed.filter(|it| core.applied.history.contradicts(it.into_raft()));
     match (request.damage.clone(), conflict) {
         (Some((DamageKind::Corrupt | DamageKind::Forgotten, _)) | None, Some(last)) => {
             let why = format!(

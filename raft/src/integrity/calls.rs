@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 
 use crate::core::options::{Options, Peer};
+use crate::format::stored::LogId;
 use crate::interface::fatal::DamageKind;
 use crate::membership::bootstrap;
 use crate::network::memory::Remembered;
@@ -34,6 +35,8 @@ pub(super) struct Call<'a> {
     pub(super) options: &'a Options,
     pub(super) roster: &'a Roster,
     pub(super) damage: Option<(DamageKind, String)>,
+    /// The committed mark of its log, if that was read.
+    pub(super) committed: Option<LogId>,
 }
 
 impl Call<'_> {
@@ -49,7 +52,11 @@ impl Call<'_> {
             damage: self.damage.clone(),
             step,
             reported: remembered.positions,
-            checkpoint: remembered.checkpoint,
+            committed: self
+                .committed
+                .into_iter()
+                .chain(remembered.checkpoint)
+                .max_by_key(|it| it.index()),
         });
         let peer = Peer { name: String::new(), api: String::new(), peer: address };
         match bootstrap::contact(self.options, &peer, &request).await {

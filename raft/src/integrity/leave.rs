@@ -118,7 +118,7 @@ async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     if !options.repair {
         return false;
     }
-    let known = Call { options, roster: &roster, damage: None }.report().await;
+    let known = Call { options, roster: &roster, damage: None, committed: None }.report().await;
     let Some(later) = known.into_iter().find(|it| it.node_id > roster.node_id) else {
         return false;
     };
@@ -139,7 +139,9 @@ async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
 /// Returns whether the node may repair this damage. If not, tells its peers and its log why.
 pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool {
     let report = async |text: String| {
-        Call { options, roster: &record.roster, damage: Some((record.kind, text)) }.report().await
+        Call { options, roster: &record.roster, damage: Some((record.kind, text)), committed: None }
+            .report()
+            .await
     };
     let can_be_spared = |roster: &Roster| roster.voters.len() >= 3 || roster.is_learner();
     let is_recent = |at: &i64| now_ms(options).max(record.at_ms) - at < REPAIR_PAUSE_MS;

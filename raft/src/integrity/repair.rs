@@ -7,12 +7,15 @@
 
 use std::time::Duration;
 
-use firstcome_storage::Error;
 use firstcome_storage::dir::{self, quarantine};
+use firstcome_storage::inspect::LogFiles;
+use firstcome_storage::{Error, codec};
 
 use super::calls::{self, Call};
 use super::leave;
+use crate::core::files;
 use crate::core::options::{JoinOptions, Options};
+use crate::format::stored::LogId;
 use crate::interface::fatal::{DamageKind, exit};
 use crate::interface::result::StartError;
 use crate::network::protocol::{RepairStep, Roster};
@@ -76,10 +79,14 @@ async fn wait_for(
     options: &Options,
     record: &DamageRecord,
 ) -> Result<Roster, StartError> {
-    let text = format!("{}; it repairs itself once the other nodes have a majority", record.reason);
+    let text = format!(
+        "{}; it repairs itself once the other nodes have a majority with all confirmed changes",
+        record.reason
+    );
     tracing::warn!(?step, "repair: {text}");
     options.starting.waits_for(format!("its data is damaged: {text}"));
-    let call = Call { options, roster: &record.roster, damage: Some((record.kind, text)) };
+    let (damage, committed) = (Some((record.kind, text)), committed_mark(options).await);
+    let call = Call { options, roster: &record.roster, damage, committed };
     loop {
         // Every peer must hear what this node remembers of it, before any of them confirms a step.
         call.report().await;
@@ -97,4 +104,11 @@ async fn wait_for(
             None => tokio::time::sleep(RETRY_PAUSE).await,
         }
     }
+}
+
+/// Returns the last committed entry according to the node's own log, or `None` if that cannot be read.
+async fn committed_mark(options: &Options) -> Option<LogId> {
+    let (disk, path) = (options.disk.clone(), options.data_dir.clone());
+    let read = move || codec::decode(LogFiles::open(&*disk, &path).ok()?.committed()?).ok();
+    files::spawn_blocking(read).await.ok()?
 }

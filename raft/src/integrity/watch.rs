@@ -36,7 +36,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     core.health.set_condition(DATA_DAMAGED, Some(text.clone()));
     core.withdraw().await;
     let roster = core.roster();
-    let mut call = Call { options: &core.options, roster: &roster, damage: None };
+    let mut call = Call { options: &core.options, roster: &roster, damage: None, committed: None };
     loop {
         tokio::time::sleep(PEER_PAUSE).await;
         // A cluster that was restored meanwhile may have less than this node.

@@ -349,8 +349,8 @@ pub(crate) struct RepairRequest {
     pub(crate) step: RepairStep,
     /// The highest position that each member had reported to the caller.
     pub(crate) reported: BTreeMap<u64, Position>,
-    /// The last entry in the caller's checkpoint, if it remembers that.
-    pub(crate) checkpoint: Option<LogId>,
+    /// The last entry that the caller still knows to be committed.
+    pub(crate) committed: Option<LogId>,
 }
 
 /// What must be done before the answer to a [`RepairRequest`].

@@ -46,6 +46,12 @@ impl Node {
         self.core.health.is_stale()
     }
 
+    /// Returns how many gaps this process has left in its log archive. Earlier backups cannot be
+    /// replayed across one.
+    pub fn archive_gaps(&self) -> u64 {
+        self.core.log_archive.gaps()
+    }
+
     /// Asks the members about their scrubs and repairs. Omits those that do not respond.
     pub fn poll_disks(&self) -> BoxFuture<'_, Vec<(String, DiskReport)>> {
         Box::pin(report::disks(&self.core))

@@ -4,11 +4,14 @@ use std::io;
 use std::path::Path;
 
 use firstcome_fault::{Point, reach};
+use firstcome_storage::inspect::Inspection;
 use firstcome_storage::{Disk, Error, checked_json};
 use serde::{Deserialize, Serialize};
 
+use crate::core::files;
 use crate::interface::fatal::DamageKind;
 use crate::network::protocol::Roster;
+use crate::store::state_machine::meta_of;
 
 const FILE: &str = "damage.json";
 
@@ -37,6 +40,20 @@ pub(crate) enum Stage {
     Moving,
     /// It joins under a new id, and takes its old role.
     Joining,
+}
+
+/// Says why a stopped node would not serve although each of its files is intact: they do not fit
+/// together, or it has found that they are out of date.
+pub fn why_refused(dir: &Inspection) -> Option<String> {
+    match DamageRecord::read(dir.disk(), dir.path()) {
+        Err(error) => return Some(error.to_string()),
+        Ok(Some(it)) if it.kind != DamageKind::Corrupt && it.stage != Stage::Joining => {
+            return Some(it.reason);
+        }
+        Ok(_) => {}
+    }
+    let (log, last) = (dir.log().ok()?, meta_of(&dir.applied()).ok()?.last);
+    files::mismatch(log.purged.as_ref(), log.vote.as_deref(), last).map(str::to_owned)
 }
 
 impl DamageRecord {

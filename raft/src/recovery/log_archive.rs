@@ -111,6 +111,7 @@ fn catch_up(core: &Core) -> Result<(), Error> {
         if archived.is_some() && first > next {
             let (from, to) = (next, first - 1);
             tracing::warn!(from, to, "the archive of this node has a gap: take a backup now");
+            core.log_archive.count_gap();
         }
         archived = Some(last);
         core.log_archive.advance(last);

@@ -8,7 +8,6 @@ use std::ops::{Bound, Range};
 use std::path::Path;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use firstcome_domain::invariant;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
@@ -16,6 +15,7 @@ use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::registry::Declared;
 use parking_lot::Mutex;
 
+pub use super::inspect_log::{LogFiles, LogSummary};
 use crate::db::blobs::BlobFile;
 use crate::db::file;
 use crate::db::hash::row_hash;
@@ -29,15 +29,12 @@ use crate::memory::memtable::NEWEST;
 use crate::read::scan::{BaseLayer, Direction, Layers};
 use crate::read::view::ReadView;
 use crate::recovery::order_archive::OrderFiles;
-use crate::segment::chain::LoadedLog;
-use crate::segment::{Entry, Mark, Marks, index};
+use crate::segment::Entry;
 use crate::state::index_file;
 use crate::state::reindex::{self, each_index_row};
 
 /// Inspection needs no large page cache: 64 MiB.
 const CACHE_BYTES: usize = 64 * 1024 * 1024;
-/// Bytes of the log that are read at a time: 4 MiB.
-const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// The data directory of a stopped node, opened for inspection.
 pub struct Inspection {
@@ -45,28 +42,11 @@ pub struct Inspection {
     layers: Layers,
     meta: Arc<StateMeta>,
     /// A damaged log must not hide the state.
-    log: Result<LoadedLog, Error>,
+    log: Result<LogFiles, Error>,
     /// Whether the in-memory indexes have been built.
     filled: Mutex<bool>,
     /// Holds the directory's lock. Declared last, so that it is released last.
     locked: Arc<LockedDir>,
-}
-
-/// What the log holds.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LogSummary {
-    /// What was purged last.
-    pub purged: Option<Mark>,
-    /// Index of the last entry, or of the purged mark.
-    pub last: Option<u64>,
-    /// Raft's vote.
-    pub vote: Option<Bytes>,
-    /// Raft's committed mark.
-    pub committed: Option<Bytes>,
-    /// Entries after the purged mark.
-    pub entries: u64,
-    /// Bytes of those entries.
-    pub bytes: u64,
 }
 
 /// What a table holds.
@@ -131,7 +111,7 @@ impl Inspection {
         let state = file::open_overlay(handle, &file, CACHE_BYTES)?;
         dir::check_identity(&file, &file::identity(&state, &file)?, &identity)?;
         let meta = Arc::new(load_meta(&state, &file)?);
-        let log = log.and_then(|log| log.require_covered(meta.revision).map(|()| log));
+        let log = log.and_then(|log| log.require_covered(meta.revision).map(|()| LogFiles(log)));
         let blobs = BlobFile::inspect(&locked, &meta)?;
         let state = Arc::new(OpenFile::new(state, blobs, Arc::clone(&locked)));
         let layers = Layers::over(BaseLayer::open(&state, &file)?);
@@ -200,48 +180,20 @@ impl Inspection {
 
     /// Reads the whole log, and returns a summary with its number of entries and bytes.
     pub fn log(&self) -> Result<LogSummary, Error> {
-        let (mut entries, mut bytes) = (0, 0);
-        self.entries(0..u64::MAX, &mut |entry| {
-            entries += 1;
-            bytes += u64::try_from(entry.bytes.len()).unwrap_or(u64::MAX);
-            true
-        })?;
-        let log = self.loaded()?;
-        let Marks { vote, committed, purged } = log.marks.clone();
-        let last = log.index.last().max(purged.as_ref().map(|mark| mark.index));
-        Ok(LogSummary { purged, last, vote, committed, entries, bytes })
+        self.log_files()?.summary()
     }
 
-    /// Calls `visit` with each log entry in `range`, in order, until it returns `false`. Skips
-    /// indexes outside the log.
+    /// Calls `visit` with each log entry in `range`, like [`LogFiles::entries`].
     pub fn entries(
         &self,
         range: Range<u64>,
         visit: &mut dyn FnMut(Entry) -> bool,
     ) -> Result<(), Error> {
-        let log = self.loaded()?;
-        let purged = log.marks.purged.as_ref().map_or(0, |mark| mark.index + 1);
-        let first = range.start.max(purged).max(log.index.first().unwrap_or(0));
-        let Some(last) = log.index.last() else { return Ok(()) };
-        let end = range.end.min(last.saturating_add(1));
-        let mut next = first;
-        while next < end {
-            for (segment, row) in log.index.find(next, end - 1, READ_BYTES_MAX)? {
-                let go_on = index::read(&segment, &row, |entry| {
-                    let index = entry.index;
-                    let go_on = !(next..end).contains(&index) || visit(entry);
-                    next = next.max(index + 1);
-                    go_on
-                })?;
-                if !go_on {
-                    return Ok(());
-                }
-            }
-        }
-        Ok(())
+        self.log_files()?.entries(range, visit)
     }
 
-    fn loaded(&self) -> Result<&LoadedLog, Error> {
+    /// Returns the log, or the damage that keeps it from being read.
+    pub fn log_files(&self) -> Result<&LogFiles, Error> {
         self.log.as_ref().map_err(Error::duplicate)
     }
 
@@ -286,7 +238,7 @@ impl Inspection {
         }
         if let Err(error) = self.log() {
             found("log", error.to_string());
-        } else if let Some(gap) = &self.loaded()?.gap {
+        } else if let Some(gap) = &self.log_files()?.0.gap {
             found("log", format!("{}; the checkpoint covers it, so the node can start", gap.error));
         }
         let files = OrderFiles::within(&self.locked);

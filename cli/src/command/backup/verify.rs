@@ -27,7 +27,7 @@ pub(super) fn verify(source: &Source, json: bool) -> anyhow::Result<Exit> {
         restore.finish(&nobody, |_| Vec::new())?;
         Ok((reached, fit))
     })?;
-    let exit = inspect::report(&Inspection::open(&dir)?, reached.index(), json)?;
+    let exit = inspect::report(&Inspection::open(&dir)?.check()?, reached.index(), json);
     if !json {
         output::line(&format!("It reaches {}. {}", rfc3339::format(reached.now), fit.sentence()));
     }

@@ -28,6 +28,8 @@ pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<St
         |it: &Member| it.id == cluster.node_id && it.conditions.contains_key(DATA_DAMAGED);
     let warning = if cluster.members.iter().any(has_lost_files) {
         "; it may have lost its files too, so run `firstcome doctor` there before you restart it"
+    } else if member.conditions.contains_key(DATA_DAMAGED) {
+        "; it has left because of its data, so follow the alarm data_damaged"
     } else {
         ""
     };

@@ -58,18 +58,20 @@ impl Schedule<'_> {
         let age = newest_age(&known, node.incarnation(), node.log_time());
         let mut progress = self.progress(age, self.is_remote().await);
         let (mut retry_at, mut prune_at) = (Instant::now(), Instant::now());
-        let mut saved_time = None;
+        let (mut saved_time, mut saved_gaps) = (None, 0);
         loop {
             report(&progress);
             // Without a leader nothing changes, and saving the same state again would make it look new.
             let is_saved = !node.can_sell() && saved_time == Some(node.applied().now);
-            // A node that has lost its files may hold the last copy, so it does not wait for its turn.
-            let is_due = self.is_due(&progress) || node.has_withdrawn();
+            // A node that has lost its files may hold the last copy, and after a gap in the log archive
+            // no earlier backup leads to the present. Neither waits for its turn.
+            let gaps = node.archive_gaps();
+            let is_due = self.is_due(&progress) || node.has_withdrawn() || gaps > saved_gaps;
             if !is_saved && is_due && Instant::now() >= retry_at && self.may_back_up().await {
                 self.make_room(true).await;
                 match self.save(&progress, &report).await {
                     Ok(saved) => {
-                        saved_time = Some(saved.time);
+                        (saved_time, saved_gaps) = (Some(saved.time), gaps);
                         tracing::info!("a backup is in {store}: {}", saved.name(node.name()));
                         progress = self.progress(Some(Duration::ZERO), self.is_remote().await);
                         report(&progress);
