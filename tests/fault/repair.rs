@@ -102,7 +102,7 @@ fn a_command_that_stops_every_node_is_skipped_and_no_order_is_lost() {
     cluster.restart(&[0, 1, 2]);
     let refused =
         until("an answer", || fatal.send(cluster.api(1)).ok().filter(|it| it.status == 500));
-    assert_eq!(refused.body["executed"], "no");
+    assert!(refused.text("detail").contains("ran into a bug"), "{}", refused.body);
     cluster.sell(1, &sale, 1);
     cluster.doctor_says(0, "alarm command_skipped");
     cluster.insist("backup save after.backup");
