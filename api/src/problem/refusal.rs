@@ -257,9 +257,9 @@ impl From<Failure> for Problem {
             FailureReason::Overloaded => Self::new(Code::Overloaded),
             FailureReason::HashMismatch => Self::new(Code::NoQuorum)
                 .detail("Writes are stopped, because the data of the nodes differs."),
-            FailureReason::RuleFailed => Self::new(Code::Internal)
-                .executed(Executed::No)
-                .detail("The request ran into a bug, and changed nothing."),
+            FailureReason::RuleFailed => {
+                Self::new(Code::Internal).detail("The request ran into a bug, and was skipped.")
+            }
             FailureReason::DiskLow => Self::new(Code::DiskLow),
             FailureReason::Draining => Self::new(Code::NodeDraining),
             FailureReason::RevisionNotReached => Self::new(Code::RevisionNotReached),
