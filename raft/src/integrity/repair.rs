@@ -13,8 +13,8 @@ use firstcome_storage::{Error, codec};
 
 use super::calls::{self, Call};
 use super::leave;
-use crate::core::files;
 use crate::core::options::{JoinOptions, Options};
+use crate::core::{Core, files};
 use crate::format::stored::LogId;
 use crate::interface::fatal::{DamageKind, exit};
 use crate::interface::result::StartError;
@@ -22,6 +22,7 @@ use crate::network::protocol::{RepairStep, Roster};
 use crate::recovery::damage::{DamageRecord, Stage};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
 
 /// Continues a recorded repair before the node opens its files, and changes `options` so that it
 /// joins. Waits for as long as there is no majority. Returns the record that still applies, if any.
@@ -70,6 +71,19 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         Some(JoinOptions { peers: calls::addresses(options, &record.roster), as_learner });
     options.bootstrap = false;
     Ok(Some(record))
+}
+
+/// If the node is being repaired, waits until it has applied the log up to its own joining, or has
+/// failed. Buyers still reach its address, and must not be answered from an empty shop.
+pub(crate) async fn catch_up(core: &Core) {
+    let is_repairing = core.health.repair.lock().is_some();
+    let has_joined = || {
+        core.meta().is_ok_and(|it| it.stored_membership().nodes().any(|(id, _)| *id == core.id()))
+    };
+    while is_repairing && !has_joined() && core.fatal.first().is_none() {
+        core.options.starting.waits_for("it is copying the shop's data for its repair".to_owned());
+        tokio::time::sleep(CATCH_UP_PAUSE).await;
+    }
 }
 
 /// Asks the peers for a step of the repair until a majority has confirmed it, and returns the members

@@ -112,7 +112,10 @@ impl Node {
             let damage = repair::resume(&mut options).await?;
             match Self::open(options.clone(), application, damage).await {
                 Err(error) => Err(leave::after_failed_start(&options, error).await),
-                started => started,
+                Ok(node) => {
+                    repair::catch_up(&node.core).await;
+                    Ok(node)
+                }
             }
         })
     }
