@@ -380,8 +380,6 @@ def main() -> None:
     # A shell's background jobs ignore it, and so would the servers that it is meant to stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     build = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent / "target")).resolve() / "peers"
-    manifest = HERE / "peers/Cargo.toml"
-    output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
     rows: dict[str, Callable[[], Run]] = {row: partial(peer, build / "release/peers", row, args.seconds) for row in PEERS}
     for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
         rows[name] = row
@@ -391,6 +389,9 @@ def main() -> None:
     runs: dict[str, list[Run]] = {name: [] for name in (args.only.split(",") if args.only else rows)}
     if not runs.keys() <= rows.keys():
         parser.error(f"--only takes some of {', '.join(rows)}")
+    if runs.keys() & PEERS.keys():
+        manifest = HERE / "peers/Cargo.toml"
+        output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
     for _ in range(args.rounds):
         for name, results in runs.items():
             with tempfile.TemporaryDirectory() as work, contextlib.chdir(work):
