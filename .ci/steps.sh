@@ -253,7 +253,8 @@ step build-tests setup compilers build_tests && beside demo $idle
 step test quick "build-tests program" tests
 step lint quick compilers lint && beside test $idle
 step test-fault gate build-fault tests "${fault_build[@]}" --test fault
-step browser gate "build-fault system-tools" tests "${fault_build[@]}" --test browser -- --test-threads "$(($(nproc) + 1))"
+# Each browser keeps a core busy.
+step browser gate "build-fault system-tools" tests "${fault_build[@]}" --test browser -- --test-threads "$(nproc)"
 
 for workload in accounts payments variants call_off other_shop withdrawal; do
   step "${workload/_/-}" all program cell 20 "$workload" kill "$plain"

@@ -4,12 +4,16 @@
 mod support;
 
 use std::path::Path;
+use std::sync::{PoisonError, RwLock};
 
 use crate::support::beacon::{Beacon, Relay};
 use crate::support::process::{OWN, code, program, stderr, stdout};
 
 /// What `run.sh` ends with if chromium, npm or a package is missing.
 const UNAVAILABLE: i32 = 69;
+
+/// Scripts share the machine, except one whose pages must keep up with a draw in real time.
+static MACHINE: RwLock<()> = RwLock::new(());
 
 #[test]
 fn buyers_and_staff_get_through_a_sale_whose_leader_dies() {
@@ -28,6 +32,7 @@ fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
 
 #[test]
 fn waiting_rooms_witness_a_beacon_draw_and_its_page_names_interventions() {
+    let _alone = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
     let beacon = Beacon::new();
     run_with("outcome", &beacon.arguments(&[beacon.relay(Relay::Honest)]));
 }
@@ -73,6 +78,7 @@ fn a_drop_in_three_colours_is_created_with_one_form_and_bought() {
 }
 
 fn run(name: &str) {
+    let _shared = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
     run_with(name, &[]);
 }
 

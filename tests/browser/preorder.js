@@ -27,7 +27,9 @@ async function buyerPaysAtThePriceShown({ cluster, buyer, staff }) {
   await record(buyer, "preorder-product");
 
   const { version } = await cluster.api(`GET ${product.slice(1)}`);
-  await cluster.api(`PATCH admin${product}`, { price: { amount: 89_000, currency: "KRW" } }, cluster.token, { "if-match": `"${version}"` });
+  const raisePrice = () => cluster.api(`PATCH admin${product}`, { price: { amount: 89_000, currency: "KRW" } }, cluster.token, { "if-match": `"${version}"` });
+  // The price changes after the click, because the page would otherwise refresh itself and show the new one.
+  await buyer.route("/orders", (route) => raisePrice().then(() => route.continue()), { times: 1 });
   await submit(buyer, "/orders", { quantity: "2" });
   await sees(buyer, "The price is now ₩178,000, not ₩160,000");
   await record(buyer, "preorder-price-changed");
