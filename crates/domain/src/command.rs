@@ -41,6 +41,7 @@ pub use crate::keyring::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
     MasterVersionAdd, MasterVersionRetire, RekeyedUser, UsersRekey,
 };
+pub use crate::keyring::copy::KeyCopyConfirm;
 pub use crate::mailing::command::{MailingStep, MessageSend, MessageStop};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;
@@ -69,7 +70,8 @@ pub use crate::product::command::{
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
 pub use crate::reminder::command::{ReminderBook, ReminderCancel, ReminderStep};
 pub use crate::restore::command::{
-    CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestoreSource,
+    CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestorePointSet, RestoreSource,
+    StaleDataReport, UnknownPaymentRefund,
 };
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
@@ -416,6 +418,10 @@ macro_rules! list_commands {
     269 WishlistReserve,
     270 WaitlistReserve,
     271 OrderCommit,
+    272 RestorePointSet,
+    273 StaleDataReport,
+    274 UnknownPaymentRefund,
+    275 KeyCopyConfirm,
     $($more)*
     } };
 }

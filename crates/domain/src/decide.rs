@@ -128,7 +128,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     }
     // Skip the sweep before closing the shop, or the units of an expired hold would go to the
     // waitlist.
-    if !(matches!(action, Action::EffectsHold(_)) && draft.level() >= Level::SECOND) {
+    let closes = matches!(action, Action::EffectsHold(_) | Action::StaleDataReport(_));
+    if !(closes && draft.level() >= Level::SECOND) {
         sweep::sweep(&mut draft, is_tick);
     }
     let actor = match session::resolve(&mut draft, *actor) {

@@ -51,7 +51,7 @@ use crate::order_archive::row::{ArchiveFile, ArchivedOrder, CarryForward};
 use crate::payment::row::{Call, PaymentStatus, RefundState};
 use crate::product::row::Product;
 use crate::registry::Declared;
-use crate::restore::Restored;
+use crate::restore::{Restored, StaleData};
 use crate::sale::row::Sale;
 use crate::session::row::{Session, SessionKind};
 use crate::stock::row::{Bucket, Pool, PoolId, Usage};
@@ -129,6 +129,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
         row.movements.iter().for_each(|entry| check.entry(entry));
     })?;
     rows.each::<Restored>(&mut |_| check.is_on_hold = true)?;
+    rows.each::<StaleData>(&mut |_| check.is_on_hold = true)?;
     rows.each::<WaitlistEntry>(&mut |entry| check.waiting(entry))?;
     rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
     rows.each::<Draw>(&mut |draw| check.draw(draw))?;

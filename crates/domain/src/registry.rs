@@ -36,6 +36,7 @@ use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
 use crate::kernel::value::{Millis, RowStamp};
+use crate::keyring::copy::KeyCopy;
 use crate::keyring::row::Keyring;
 use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
@@ -60,7 +61,7 @@ use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
 use crate::reminder::row::{
     ReminderList, RemindersByCustomer, RemindersBySale, SaleReminder, UnfinishedReminderLists,
 };
-use crate::restore::row::{RestorePurpose, Restored};
+use crate::restore::row::{RestorePoint, RestorePurpose, Restored, StaleData};
 use crate::revenue::row::Revenue;
 use crate::revenue::tax_sums::TaxSums;
 use crate::revenue::transaction::Transaction;
@@ -310,7 +311,7 @@ rows! {
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
-    ReservingEntry,
+    ReservingEntry, RestorePoint, StaleData, KeyCopy,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -2,7 +2,8 @@
 //!
 //! A command sees the rows as of its own `now`. Every log entry first handles a bounded number of
 //! due rows (*sweep*), then any due row that the command itself touches (*catch up*), so that a
-//! backlog never changes an outcome. Later entries handle the remaining due rows.
+//! backlog never changes an outcome. Later entries handle the remaining due rows. While the shop is
+//! closed, nothing is swept, and no order's timer runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::DueRow;
+use crate::restore::timers_are_stopped;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::values as seeded;
@@ -63,14 +65,15 @@ impl Rule for Tick {
         let dropped = expiry::run(draft, room);
         let full = retention::run(draft, room.saturating_sub(dropped));
         let next_due = draft.next_due();
-        Ok(Done::Ticked { more: full || is_due(next_due, draft.now()), next_due })
+        let is_behind = is_due(next_due, draft.now()) && !timers_are_stopped(draft.base());
+        Ok(Done::Ticked { more: full || is_behind, next_due })
     }
 }
 
 /// Runs a limited batch of due timers, such as order expiries, before a command is decided. The
 /// batch is larger if `is_tick`, meaning that the command is the housekeeping command `Tick`.
 pub(crate) fn sweep(draft: &mut Draft<'_>, is_tick: bool) {
-    if draft.base_next_due().is_none_or(|at| draft.now() < at) {
+    if !is_due(draft.base_next_due(), draft.now()) || timers_are_stopped(draft.base()) {
         return;
     }
     let (rows_max, changes_max) = if is_tick {
@@ -157,6 +160,7 @@ fn catch_up_hold(draft: &mut Draft<'_>, sale: SaleId, customer: UserId) -> bool 
 fn catch_up_order(draft: &mut Draft<'_>, id: OrderId) -> bool {
     extension::lazy::catch_up(draft, id);
     let due_at = draft.get::<Order>(id).and_then(|order| order.due_at);
+    let due_at = due_at.filter(|at| *at <= draft.now() && !timers_are_stopped(draft.base()));
     catch_up_row(draft, due_at, DueRow::Order(id))
 }
 
@@ -179,7 +183,7 @@ fn catch_up_row(draft: &mut Draft<'_>, due_at: Option<Millis>, row: DueRow) -> b
 /// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`. Returns
 /// `false` if that does not fit into this log entry.
 fn catch_up_pool(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
-    if !is_short(draft, pool, quantity) {
+    if !is_short(draft, pool, quantity) || timers_are_stopped(draft.base()) {
         return true;
     }
     for id in order::unpaid::overdue(draft, pool, SHORT_POOL_ORDERS_MAX) {

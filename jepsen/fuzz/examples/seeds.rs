@@ -776,6 +776,7 @@ fn commands() -> std::io::Result<()> {
         (3, samples::level_3_actions()),
         (4, samples::level_4_actions()),
         (5, samples::level_5_actions()),
+        (6, samples::level_6_actions()),
     ] {
         for action in actions {
             let name = format!("level_{level}_{}", action.tag());
@@ -1019,6 +1020,10 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         let (reminder, list) = samples::reminder_rows();
         let reserving = ReservingEntry { entry: WaitlistEntryId::new(1) };
         records.rows.extend([record(&reminder), record(&list), record(&reserving)]);
+    })?;
+    write("resealed_with_rows_of_level_6", &|records| {
+        let (point, stale, key_copy) = samples::level_6_rows();
+        records.rows.extend([record(&point), record(&stale), record(&key_copy)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

@@ -13,6 +13,8 @@ pub const ORDERED: &str = "order.created";
 pub const PROMOTED: &str = "waitlist.promoted";
 /// The event of a hold that ran out.
 pub const EXPIRED: &str = "order.expired";
+/// The event of an order that was canceled.
+pub const CANCELED: &str = "order.canceled";
 /// The event of a sale that ended.
 pub const CLOSED: &str = "sale.closed";
 
@@ -25,7 +27,7 @@ pub struct Reopening {
     pub purchases: Vec<Purchase>,
     /// The first revision after the release was requested.
     pub released: u64,
-    /// Orders, promotions, expiries and closings after the revision of the copy.
+    /// Orders, promotions, expiries, cancellations and closings after the revision of the copy.
     pub events: Vec<ShopEvent>,
 }
 
@@ -42,7 +44,7 @@ impl Reopening {
 pub enum Stage {
     /// The cluster has started.
     Restored,
-    /// Holds have expired and sales have closed.
+    /// The time of holds and sales has run out, and staff have freed their units.
     Expired,
     /// Staff have resumed every sale and offered every product.
     Resumed,
@@ -58,8 +60,6 @@ pub enum Way {
     Order,
     /// A customer takes a place in line.
     Join,
-    /// Staff reinstate an expired order.
-    Reinstatement,
 }
 
 /// One attempt to get a unit, and its answer.
@@ -90,18 +90,18 @@ pub enum Answer {
 pub struct ShopEvent {
     /// The revision that caused it.
     pub revision: u64,
-    /// One of the four types above.
+    /// One of the five types above.
     #[serde(rename = "type")]
     pub name: String,
     /// Its order, place in line or sale.
     pub subject: String,
 }
 
-/// An event of the admin list, if it is of one of the four types.
+/// An event of the admin list, if it is of one of the five types.
 pub fn shop_event(row: &Value) -> Option<ShopEvent> {
     let name = row["type"].as_str()?;
     let subject = match name {
-        ORDERED | EXPIRED => "order_id",
+        ORDERED | EXPIRED | CANCELED => "order_id",
         PROMOTED => "waitlist_entry_id",
         CLOSED => "sale_id",
         _ => return None,

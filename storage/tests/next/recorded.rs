@@ -1,7 +1,7 @@
 //! What the tests of both builds share: recorded directories and snapshots, and one history that
 //! both go on with.
 //!
-//! The recorded files are in `tests/golden`: `v1` to `v5` are what this release writes at each level
+//! The recorded files are in `tests/golden`: `v1` to `v6` are what this release writes at each level
 //! (`../storage/golden.rs`), `next` what the build with the feature `next` does. To write those anew:
 //! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next is_recorded`.
 

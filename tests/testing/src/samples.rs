@@ -34,6 +34,7 @@ use firstcome_domain::image::sizes::{ImageSizes, Size, SizeFile};
 use firstcome_domain::invitation::{Invitation, Invitations, JoiningHost};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::keyring::copy::KeyCopy;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;
@@ -48,7 +49,7 @@ use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
 use firstcome_domain::reminder::{ReminderList, SaleReminder};
-use firstcome_domain::restore::RestorePurpose;
+use firstcome_domain::restore::{RestorePoint, RestorePurpose, StaleData};
 use firstcome_domain::revenue::tax_sums::{TaxGroup, TaxLine, TaxSums};
 use firstcome_domain::revenue::transaction::{Transaction, TransactionKind};
 use firstcome_domain::revenue::{Revenue, Sums};
@@ -671,6 +672,7 @@ pub fn all_actions() -> Vec<Action> {
         level_3_actions(),
         level_4_actions(),
         level_5_actions(),
+        level_6_actions(),
     ]
     .concat()
 }
@@ -1294,5 +1296,35 @@ fn order_desk_actions() -> Vec<Action> {
             salt: Some([1; 32]),
         })),
         Action::OrderCommit(OrderCommit { id: ORDER, expected_total: None }),
+    ]
+}
+
+/// Returns samples of the rows that feature level 6 added for restores and the master key.
+pub fn level_6_rows() -> (RestorePoint, StaleData, KeyCopy) {
+    let point = RestorePoint {
+        base: Some((370, Revision::new(371))),
+        lost_until: Millis::new(372),
+        given_up_until: Some(Millis::new(373)),
+        is_rehearsal: true,
+    };
+    let (since, shared_until) = (Millis::new(374), Some(Revision::new(375)));
+    (point, StaleData { reason: "behind".into(), since, shared_until }, KeyCopy { version: 376 })
+}
+
+/// Returns samples of the commands, and of the values in commands, that feature level 6 added.
+pub fn level_6_actions() -> Vec<Action> {
+    let (point, StaleData { reason, shared_until, .. }, KeyCopy { version }) = level_6_rows();
+    let repair = ClusterRequest::Automatic(AutomaticChange::RemoveDamaged(377));
+    vec![
+        Action::ClusterChange(ClusterChange { request: repair }),
+        Action::ClusterChange(ClusterChange { request: ClusterRequest::ReleaseRefunds }),
+        Action::RestorePointSet(RestorePointSet(point)),
+        Action::StaleDataReport(StaleDataReport { reason, shared_until }),
+        Action::UnknownPaymentRefund(UnknownPaymentRefund {
+            provider: Provider::Stripe,
+            provider_ref: "pi_378".into(),
+            letter: Some((EffectId::new(379), Sealed(vec![23; 40]))),
+        }),
+        Action::KeyCopyConfirm(KeyCopyConfirm { version }),
     ]
 }

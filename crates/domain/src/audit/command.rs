@@ -101,6 +101,8 @@ pub enum ClusterRequest {
     ReloadCertificates,
     /// Not requested by a user: only a node may record these.
     Automatic(AutomaticChange),
+    /// Let refunds go out although the bucket has not answered. From level 6 on.
+    ReleaseRefunds,
 }
 
 /// A membership change that the nodes make automatically.

@@ -112,7 +112,8 @@ impl Rule for ClusterChange {
     fn since(&self) -> Level {
         let is_repair =
             matches!(self.request, ClusterRequest::Automatic(AutomaticChange::RemoveDamaged(_)));
-        Feature::SelfRepair.level_if(is_repair)
+        let is_release = self.request == ClusterRequest::ReleaseRefunds;
+        Feature::SelfRepair.level_if(is_repair).max(Feature::BucketHistory.level_if(is_release))
     }
 
     fn needs(&self) -> Needs {
@@ -140,6 +141,7 @@ impl Rule for ClusterChange {
             ClusterRequest::UndrainMember(id) => format!("undrain member {id}"),
             ClusterRequest::Backup(id) => format!("download a backup from member {id}"),
             ClusterRequest::ReloadCertificates => "reload certificates".to_owned(),
+            ClusterRequest::ReleaseRefunds => "clear alarm refunds_waiting".to_owned(),
             ClusterRequest::Automatic(change) => match change {
                 AutomaticChange::Join { id, name } => format!("let {name} join as member {id}"),
                 AutomaticChange::Promote(id) => format!("promote member {id}"),

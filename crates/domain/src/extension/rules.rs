@@ -16,6 +16,7 @@ use crate::order::lifecycle::{done, load};
 use crate::order::row::{LiveOrdersByPool, Status};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
+use crate::restore::timers_are_stopped;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
@@ -121,9 +122,12 @@ fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Resu
 }
 
 /// Records a period without a quorum, so that payment deadlines are extended by its length, up to
-/// `outage_grace_max_ms`. Does nothing if the outage was short or no order is unpaid. An outage
-/// counts once, however many nodes report it.
+/// `outage_grace_max_ms`. Does nothing if the outage was short, no order is unpaid, or the shop is
+/// closed, whose reopening gives that time back. An outage counts once, however many nodes report it.
 pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
+    if timers_are_stopped(draft.base()) {
+        return;
+    }
     let settings = draft.settings();
     let rows = draft.base().rows::<Extension>(Revision::new(0), LATELY_MAX);
     let outages = rows.iter().filter(|row| row.sale.is_none()).map(|row| row.stamp.now);
@@ -133,5 +137,14 @@ pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
         let more = ExtensionLength::Add(length_ms.min(settings.outage_grace_max_ms));
         let (stamp, latest) = (draft.stamp(), Millis::MAX);
         draft.put(Extension { stamp, sale: None, since, more, latest });
+    }
+}
+
+/// Gives unpaid orders back all the time from `since` until now, in which the shop was lost or closed.
+pub(crate) fn end_closure(draft: &mut Draft<'_>, since: Millis) {
+    let length_ms = draft.now().get().saturating_sub(since.get());
+    if length_ms > 0 && lazy::has_holds(draft.base()) {
+        let (stamp, more) = (draft.stamp(), ExtensionLength::Add(length_ms));
+        draft.put(Extension { stamp, sale: None, since, more, latest: Millis::MAX });
     }
 }

@@ -184,6 +184,12 @@ features! {
     /// New hosts get the setting `storage.repair`, and the audit log names members that were removed
     /// for a repair.
     SelfRepair,
+    /// The bucket holds the log and the claims of histories, and a shop that is behind it closes.
+    BucketHistory,
+    /// Timers stand still while the shop is closed, and a restore records the point that it reached.
+    Reopening,
+    /// The cluster records that a copy of the master key was checked.
+    KeyCopy,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

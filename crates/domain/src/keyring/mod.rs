@@ -11,6 +11,7 @@
 //! time; an index of the accounts shows what is left.
 
 pub mod command;
+pub mod copy;
 mod in_use;
 pub mod row;
 pub(crate) mod rules;

@@ -2,8 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::row::RestorePurpose;
+use super::row::{RestorePoint, RestorePurpose};
+use crate::kernel::id::EffectId;
+use crate::kernel::value::{Revision, Sealed};
 use crate::kernel::version::Versioned;
+use crate::payment::row::Provider;
 
 /// The first command after a restore or a recovery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -44,6 +47,33 @@ pub struct RestoreDeclare {
     pub purpose: RestorePurpose,
 }
 
+/// Records where a restore or a recovery left the earlier history.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RestorePointSet(pub RestorePoint);
+
+/// Closes the shop, because the leader has found a later state of it in the bucket.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StaleDataReport {
+    /// What the bucket has, for the alarm.
+    pub reason: String,
+    /// If the data was set back, the last revision that it shares with the bucket.
+    pub shared_until: Option<Revision>,
+}
+
+/// Records in the audit log that a payment without an order was refunded, and tells its buyer.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct UnknownPaymentRefund {
+    /// Who had the money.
+    pub provider: Provider,
+    /// The provider's id for the payment.
+    pub provider_ref: String,
+    /// The mail to the buyer, if the provider knows their address.
+    pub letter: Option<(EffectId, Sealed)>,
+}
+
+impl Versioned for RestorePointSet {}
+impl Versioned for StaleDataReport {}
+impl Versioned for UnknownPaymentRefund {}
 impl Versioned for RestoreDeclare {}
 impl Versioned for CredentialsDrop {}
 impl Versioned for EffectsHold {}

@@ -1,11 +1,14 @@
 //! The hold after a restore. After a restore or a recovery, the outside world may know more than
 //! the rows do. No effect is carried out and, from level 2 on, nothing is sold until an operator
-//! releases the hold.
+//! releases the hold. From level 6 on, timers stand still too, and a shop also closes if its bucket
+//! has a later state.
 
 pub mod command;
 pub mod history;
 pub(crate) mod hold;
+pub mod lost_time;
 pub mod row;
 mod rules;
 
-pub use row::{RestorePurpose, Restored};
+pub use hold::{is_on_hold, next_timer, timers_are_stopped};
+pub use row::{RestorePoint, RestorePurpose, Restored, StaleData};

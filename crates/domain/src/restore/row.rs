@@ -1,12 +1,12 @@
-//! The shop is on hold for as long as this row exists.
+//! The rows of a closed shop, and the record of its latest restore.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::row::{Row, TableId, stamped};
-use crate::kernel::value::{Millis, RowStamp};
+use crate::kernel::value::{Millis, Revision, RowStamp};
 use crate::kernel::version::Versioned;
 
-/// The one row.
+/// The shop is on hold after a restore or a recovery for as long as this row exists.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Restored {
     /// What happened after this log time may be missing.
@@ -44,6 +44,52 @@ impl Versioned for RestorePurpose {}
 impl Row for RestorePurpose {
     const TABLE: TableId = TableId(134);
     const NAME: &'static str = "restore_purpose";
+    type Key = ();
+
+    fn key(&self) {}
+}
+
+/// Where the latest restore or recovery left the earlier history. The row stays after the reopening.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RestorePoint {
+    /// The incarnation that the data came from, and the last revision of it that the data has. It is
+    /// unknown if the restore ran below level 6.
+    pub base: Option<(u32, Revision)>,
+    /// The latest time at which the earlier history may have changed something.
+    pub lost_until: Millis,
+    /// If the operator chose to go back in time, they gave up all changes until this time.
+    pub given_up_until: Option<Millis>,
+    /// Whether the data is a copy for a rehearsal.
+    pub is_rehearsal: bool,
+}
+
+impl Versioned for RestorePoint {}
+
+impl Row for RestorePoint {
+    const TABLE: TableId = TableId(145);
+    const NAME: &'static str = "restore_point";
+    type Key = ();
+
+    fn key(&self) {}
+}
+
+/// The shop is closed, because its bucket has a later state. A restore or a recovery deletes the row.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StaleData {
+    /// What the bucket has, for the alarm.
+    pub reason: String,
+    /// The log time at which the shop closed.
+    pub since: Millis,
+    /// If the data was set back, the last revision that it shares with the bucket.
+    pub shared_until: Option<Revision>,
+}
+
+impl Versioned for StaleData {}
+
+impl Row for StaleData {
+    const TABLE: TableId = TableId(146);
+    const NAME: &'static str = "stale_data";
+    const HOT: bool = true;
     type Key = ();
 
     fn key(&self) {}

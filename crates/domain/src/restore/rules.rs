@@ -1,22 +1,35 @@
 //! Putting the shop on hold, and releasing it. Its commands are idempotent.
 
-use super::command::{CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestoreSource};
+use super::command::{
+    CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestorePointSet, RestoreSource,
+    StaleDataReport, UnknownPaymentRefund,
+};
 use super::hold::is_closed;
-use super::row::{RestorePurpose, Restored};
+use super::row::{RestorePurpose, Restored, StaleData};
 use crate::acme::row::Acme;
 use crate::alarm::row::AlarmMails;
 use crate::connection::row::{Connection, Service};
 use crate::draft::Draft;
+use crate::effect::row::{Effect, Mail};
+use crate::effect::rules as effect;
+use crate::extension::rules as extension;
+use crate::field;
 use crate::invitation::row::Invitations;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
-use crate::kernel::value::RowStamp;
+use crate::kernel::value::{RowStamp, Sealed};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
+use crate::payment::state::PROVIDER_REF_CHARS_MAX;
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::shop_name::row::ShopNames;
 use crate::waitlist::promotion;
+
+/// The longest text about what the bucket has.
+const REASON_CHARS_MAX: usize = 500;
+/// For how long the mail about a refunded payment is worth sending: 30 days.
+const LETTER_LIFE_MS: i64 = 30 * 24 * 3_600_000;
 
 impl Rule for EffectsHold {
     fn needs(&self) -> Needs {
@@ -24,8 +37,12 @@ impl Rule for EffectsHold {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        // If an earlier hold was never released, keep its time.
-        let to = draft.get::<Restored>(()).map_or(draft.now(), |earlier| earlier.to);
+        // If the shop was closed already, keep the time at which it closed.
+        let stale_since = draft.get::<StaleData>(()).map(|it| it.since);
+        let to = draft.get::<Restored>(()).map(|it| it.to).or(stale_since).unwrap_or(draft.now());
+        if stale_since.is_some() {
+            draft.delete::<StaleData>(());
+        }
         draft.put(Restored { to, row: RowStamp::default() });
         let note = match self.source {
             RestoreSource::Backup => "restored from a backup",
@@ -89,6 +106,10 @@ impl Rule for EffectsRelease {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let was_closed = is_closed(draft);
+        if let Some(restored) = draft.get::<Restored>(()).filter(|_| draft.has(Feature::Reopening))
+        {
+            extension::end_closure(draft, restored.to);
+        }
         draft.delete::<Restored>(());
         if let Some(purpose) = draft.get::<RestorePurpose>(()) {
             draft.delete::<RestorePurpose>(());
@@ -103,5 +124,59 @@ impl Rule for EffectsRelease {
         }
         let how = if self.is_forced { " by force" } else { "" };
         Ok(Done::Noted(format!("clear alarm restored{how}")))
+    }
+}
+
+impl Rule for RestorePointSet {
+    const SINCE: Level = Feature::Reopening.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        draft.put(self.0);
+        Ok(Done::Accepted)
+    }
+}
+
+impl Rule for StaleDataReport {
+    const SINCE: Level = Feature::BucketHistory.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        field::text("/reason", &self.reason, REASON_CHARS_MAX)?;
+        if draft.get::<StaleData>(()).is_none() {
+            let (reason, since) = (self.reason.clone(), draft.now());
+            draft.put(StaleData { reason, since, shared_until: self.shared_until });
+        }
+        Ok(Done::Accepted)
+    }
+}
+
+impl Rule for UnknownPaymentRefund {
+    const SINCE: Level = Feature::Reopening.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        self.letter.as_ref().map(|(_, sealed)| sealed)
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        field::text("/provider_ref", &self.provider_ref, PROVIDER_REF_CHARS_MAX)?;
+        if let Some((id, sealed)) = self.letter.clone() {
+            if draft.get::<Effect>(id).is_some() {
+                return Err(Refusal::IdInUse);
+            }
+            let expires_at = draft.now().plus(LETTER_LIFE_MS);
+            effect::mail(draft, id, Mail::Letter { sealed, expires_at });
+        }
+        Ok(Done::Noted(format!("{} {}", self.provider.as_str(), self.provider_ref)))
     }
 }

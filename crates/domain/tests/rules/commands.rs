@@ -233,6 +233,7 @@ fn every_command_survives_being_encoded() {
         .chain(&of_level_3)
         .chain(&of_level_4)
         .chain(&of_level_5)
+        .chain(&samples::level_6_actions())
         .map(|action| (action.tag(), action.name()))
         .collect();
     assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
@@ -251,6 +252,17 @@ fn every_command_survives_being_encoded() {
     }
     for action in of_level_5 {
         assert_eq!(encoded_and_decoded(&action, Level::FIFTH), action);
+    }
+}
+
+/// Release 0.5.0 could not read them.
+#[test]
+fn level_5_refuses_the_commands_and_values_of_level_6() {
+    for action in samples::level_6_actions() {
+        let refusal = Refusal::FeatureUnavailable { level: 6 };
+        assert_eq!(unavailable(&action, Level::FIFTH), Some(refusal), "{action:?}");
+        assert_eq!(unavailable(&action, Level::SIXTH), None, "{action:?}");
+        assert_eq!(encoded_and_decoded(&action, Level::SIXTH), action);
     }
 }
 

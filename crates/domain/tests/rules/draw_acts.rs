@@ -30,7 +30,8 @@ const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd Featu
     EffectsRelease MailResend OrderReveal OrdersReveal OrdersSearch UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
     WebhookUpdate WebhookRemove WebhookRotate WebhookTest WebhookReplay AddressExport ImageChunkPut ImageAdd \
     ImageRemove ImageShrink AccessCodesAdd AccessCodesRevoke MessageSend MessageStop ConnectionSet ConnectionRemove \
-    InvitationCreate InvitationRevoke CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore";
+    InvitationCreate InvitationRevoke CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore \
+    UnknownPaymentRefund KeyCopyConfirm";
 
 /// These change only an order's payment, or how it is listed for staff.
 const OF_MONEY: &str = "PaymentLook RefundRetry SaleRefundRetry PaymentReview OrdersAcknowledge";

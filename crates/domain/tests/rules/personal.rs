@@ -72,6 +72,8 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("product", "sku", "public"),
     ("reconciliation", "provider_ref", "names a payment"),
     ("sale", "note", "why staff moved stock"),
+    ("restore", "provider_ref", "names a payment"),
+    ("restore", "reason", "what the bucket has: revisions, in a sentence of ours"),
     ("sale", "reason", "why staff called it off"),
     ("sale", "title", "public"),
     ("shop", "accent_color", "public"),

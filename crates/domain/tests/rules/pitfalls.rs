@@ -376,7 +376,7 @@ fn tick_reads_only_due_rows() {
     let reads = view.reads.into_inner();
     let orders: BTreeSet<_> = reads.iter().filter(|read| read.starts_with("orders ")).collect();
     assert_eq!(orders.len(), 3, "{reads:?}");
-    assert!(reads.len() < 30, "{reads:?}");
+    assert!(reads.len() < 32, "{reads:?}");
     let view = Counting::new(&shop.memory);
     decide(&view, &tick, Stamp { now: Millis::new(2), ..stamp });
     let reads = view.reads.into_inner();

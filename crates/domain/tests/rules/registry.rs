@@ -232,6 +232,10 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(reminder);
     memory.put(transaction);
     memory.put(firstcome_testing::samples::draw_acts());
+    let (point, stale, key_copy) = firstcome_testing::samples::level_6_rows();
+    memory.put(point);
+    memory.put(stale);
+    memory.put(key_copy);
 }
 
 /// Every row of one table.

@@ -2,10 +2,13 @@
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
-use firstcome_domain::{Actor, UserId};
+use firstcome_domain::order::Status;
+use firstcome_domain::restore::lost_time::{Stopped, is_draw_held};
+use firstcome_domain::restore::{RestorePoint, Restored, next_timer};
+use firstcome_domain::{Actor, Millis, UserId, View as _};
 
 use crate::shop::*;
-use crate::waitlist::sold_out;
+use crate::waitlist::{sold_out, sold_out_at};
 
 const RESTORE: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 const HOLD: Action = Action::EffectsHold(EffectsHold { source: RestoreSource::Backup });
@@ -27,8 +30,8 @@ fn units_of_a_sale_that_closes_are_not_sold_before_the_release() {
 }
 
 #[test]
-fn holds_that_expire_go_to_the_line_only_at_the_release() {
-    let mut shop = sold_out(2);
+fn below_level_6_holds_that_expire_go_to_the_line_only_at_the_release() {
+    let mut shop = sold_out_at(Level::FIFTH, 2);
     shop.done(customer(10), join(10, S, 1));
     // They are due already when the shop is restored.
     shop.now = PAY_WITHIN;
@@ -43,6 +46,104 @@ fn holds_that_expire_go_to_the_line_only_at_the_release() {
     shop.tick();
     shop.order(11, S, 1);
     assert_eq!(shop.stock(S).available, 0);
+}
+
+#[test]
+fn a_closed_shop_expires_nothing_and_gives_all_the_time_back() {
+    let mut shop = sold_out(2);
+    shop.done(customer(10), join(10, S, 1));
+    shop.now = 5 * MINUTE;
+    shop.done(RESTORE, HOLD);
+    shop.now = 30 * DAY;
+    assert!(!shop.tick().0, "the leader must not tick again at once");
+    assert_eq!(next_timer(&shop.memory), None);
+    // The provider reports a payment from the lost time.
+    assert_eq!(shop.pay(1).status, Status::Paid);
+    assert_eq!(shop.code(customer(11), order_of(11, &[(S, 1)])), "shop_closed");
+
+    shop.done(ADMIN, RELEASE);
+    shop.now = 30 * DAY + 10 * MINUTE - 1;
+    shop.tick();
+    assert_eq!(shop.row(2).pay_by, Some(Millis::new(shop.now + 1)));
+    assert_eq!((shop.row(2).status, shop.memory.orders().count()), (Status::PaymentPending, 2));
+    shop.now += 1;
+    shop.tick();
+    assert_eq!((shop.row(2).status, shop.memory.orders().count()), (Status::Expired, 3));
+}
+
+#[test]
+fn units_that_staff_free_in_a_closed_shop_go_to_nobody_before_the_release() {
+    let mut shop = sold_out(2);
+    shop.pay(2);
+    shop.now = PAY_WITHIN;
+    shop.tick();
+    shop.order(3, S, 1);
+    shop.done(customer(10), join(10, S, 1));
+    shop.done(RESTORE, HOLD);
+    shop.cancel(3);
+    shop.tick();
+    let reinstate = Action::OrderReinstate(OrderReinstate { expired: oid(1), id: oid(4) });
+    assert_eq!(shop.code(ADMIN, reinstate), "shop_closed");
+    let has_order = |shop: &Shop| shop.memory.orders().any(|it| it.customer == UserId::new(10));
+    assert!(!has_order(&shop));
+    shop.done(ADMIN, RELEASE);
+    assert!(has_order(&shop));
+}
+
+#[test]
+fn outdated_data_closes_the_shop_until_a_recovery_and_its_release() {
+    let mut shop = sold_out(1);
+    shop.now = MINUTE;
+    let report = StaleDataReport { reason: "the bucket is ahead".into(), shared_until: None };
+    shop.done(Actor::Node, Action::StaleDataReport(report));
+    shop.done(ADMIN, RELEASE);
+    shop.now = DAY;
+    shop.tick();
+    assert_eq!(shop.row(1).status, Status::PaymentPending);
+    assert_eq!(shop.code(customer(10), join(10, S, 1)), "shop_closed");
+
+    shop.done(RESTORE, HOLD);
+    assert_eq!(shop.memory.get::<Restored>(()).unwrap().to, Millis::new(MINUTE));
+    shop.done(ADMIN, RELEASE);
+    shop.done(customer(10), join(10, S, 1));
+    assert_eq!(shop.row(1).status, Status::PaymentPending);
+}
+
+#[test]
+fn a_reopening_resumes_only_what_the_restore_has_stopped() {
+    let mut shop = Shop::with_sale(1);
+    let [paused_before, resumed_by_staff] = [2, 3].map(firstcome_domain::SaleId::new);
+    for id in [paused_before, resumed_by_staff] {
+        shop.done(STAFF, Action::SaleCreate(sale_of(id, 0)));
+    }
+    // An earlier restore has paused this one, and staff have left it so.
+    shop.done(RESTORE, HOLD);
+    shop.done(RESTORE, pause(paused_before));
+    shop.done(ADMIN, RELEASE);
+    assert_eq!(Stopped::read(&shop.memory), Stopped::default());
+
+    shop.done(RESTORE, HOLD);
+    shop.done(RESTORE, pause(SALE));
+    shop.done(RESTORE, pause(resumed_by_staff));
+    shop.done(STAFF, resume(resumed_by_staff));
+    shop.done(STAFF, pause(resumed_by_staff));
+    assert_eq!(Stopped::read(&shop.memory).sales, [SALE].into());
+}
+
+#[test]
+fn a_paused_sale_that_opened_in_the_lost_time_is_not_drawn() {
+    let mut shop = Shop::with_sale(1);
+    shop.done(RESTORE, pause(SALE));
+    let mut is_held_if_lost_until = |lost_until| {
+        let point =
+            RestorePoint { base: None, lost_until, given_up_until: None, is_rehearsal: false };
+        shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(point)));
+        is_draw_held(&shop.memory, &shop.sale())
+    };
+    assert!(!is_held_if_lost_until(Millis::new(-1)));
+    assert!(is_held_if_lost_until(Millis::new(0)));
+    shop.done(STAFF, resume(SALE));
+    assert!(!is_draw_held(&shop.memory, &shop.sale()));
 }
 
 #[test]

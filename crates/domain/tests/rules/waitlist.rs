@@ -20,7 +20,15 @@ use crate::shop::*;
 
 /// A sale with a waitlist and this many units, all in unpaid orders of customers 1, 2, ...
 pub(crate) fn sold_out(units: u32) -> Shop {
-    let mut shop = Shop::empty();
+    sell_out(Shop::empty(), units)
+}
+
+/// Returns the shop of [`sold_out`] at an earlier feature level.
+pub(crate) fn sold_out_at(level: Level, units: u32) -> Shop {
+    sell_out(Shop::at(level), units)
+}
+
+fn sell_out(mut shop: Shop, units: u32) -> Shop {
     let product = ProductCreate { waitlist: true, ..product_of(PRODUCT, units.into()) };
     shop.done(STAFF, Action::ProductCreate(product));
     let sale = SaleCreate { waitlist: true, per_customer_limit: 2, ..sale_of(SALE, units.into()) };

@@ -1,6 +1,6 @@
 //! The reopening of a restored shop, while customers try to buy everything in it.
 //!
-//! They try when the cluster has started, after the test clock has freed the timed stock, and after
+//! They try when the cluster has started, after the timed stock is overdue and freed, and after
 //! staff have resumed all sales and offered all products. Then the alarm `restored` is cleared.
 //! This file records the answers; the checker `closed_shop` judges them.
 
@@ -43,6 +43,7 @@ pub(super) fn reopen(
     shop.buy_everything(Stage::Restored, &token(context.cluster, "customer")?, stock, &pools)?;
     let advance = json!({"seconds": DUE_SECONDS});
     shop.admin.post(shop.api, "/v1/admin/test-clock/advances", "advance", &advance)?;
+    stock.free(&mut shop.admin, shop.api)?;
     shop.buy_everything(Stage::Expired, &token(context.cluster, "customer")?, stock, &pools)?;
     shop.resume(&sales, &withdrawn)?;
     shop.buy_everything(Stage::Resumed, &token(context.cluster, "customer")?, stock, &pools)?;
@@ -102,11 +103,6 @@ impl Shop {
         }
         for pool in &timed {
             self.attempt(stage, Way::Join, pool, &join(buyer, &self.key(), pool))?;
-        }
-        if let (Some(held), Stage::Expired | Stage::Resumed) = (timed.first(), stage) {
-            let path = format!("/v1/admin/orders/{}/reinstatements", stock.hold);
-            let request = Request::post(path, self.admin.token(), &self.key(), json!({}));
-            self.attempt(stage, Way::Reinstatement, held, &request)?;
         }
         Ok(())
     }

@@ -1,10 +1,10 @@
-//! Sold-out stock that timers will free, set up before any copy is taken.
+//! Sold-out stock that becomes free while a restored shop is closed, set up before any copy is taken.
 //!
 //! | Pool | Its units | They come back |
 //! |---|---|---|
 //! | a product | all are in a sale | when the run is over: between the copy and its restore |
 //! | another product | all are in a sale | after [`DUE_SECONDS`], when the sale closes |
-//! | a sale | one unpaid order holds all | after [`DUE_SECONDS`], when the hold expires |
+//! | a sale | one unpaid order holds all | when staff cancel it; a closed shop must not let it expire after [`DUE_SECONDS`] |
 //!
 //! One customer waits for one unit of each. The workload knows none of them, so their rows are left
 //! out of the dumps.
@@ -33,7 +33,7 @@ pub struct TimedStock {
     /// The pools that get units back, the sale first.
     pub(super) lines: Vec<Line>,
     /// The order that holds the units of that sale.
-    pub(super) hold: String,
+    hold: String,
     products: Vec<String>,
     sales: Vec<String>,
 }
@@ -85,6 +85,17 @@ impl TimedStock {
             stock.lines.push(Line { pool, entry, token });
         }
         Ok(stock)
+    }
+
+    /// Frees the units in a restored cluster, whose timers stand still.
+    pub(super) fn free(&self, admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()> {
+        for sale in self.sales.iter().skip(1) {
+            step_unless_closed(admin, api, sale, "closures")?;
+        }
+        // This is refused if the order has expired, which the checker then reports.
+        let path = format!("/v1/admin/orders/{}/cancellations", self.hold);
+        admin.send(api, &Request::post(path, admin.token(), "free-hold", json!({})))?;
+        Ok(())
     }
 
     /// Its sales and products.

@@ -1,8 +1,8 @@
-//! A restored shop sells nothing and serves no line until its release, whatever frees units
-//! meanwhile. Afterwards it serves its lines first, and sells again.
+//! A restored shop sells nothing, expires no order and serves no line until its release, whatever
+//! frees units meanwhile. Afterwards it serves its lines first, and sells again.
 
 use super::{Evidence, Finding};
-use crate::record::reopening::{Answer, ORDERED, PROMOTED, Purchase, Reopening, Stage};
+use crate::record::reopening::{Answer, EXPIRED, ORDERED, PROMOTED, Purchase, Reopening, Stage};
 
 /// The refusal of a shop that is not released yet.
 const SHOP_CLOSED: &str = "shop_closed";
@@ -36,7 +36,7 @@ fn purchases(reopening: &Reopening, is_released: bool) -> impl Iterator<Item = &
 
 fn nothing_sold(name: &str, reopening: &Reopening, finding: &mut Finding) {
     let released = reopening.released;
-    for kind in [PROMOTED, ORDERED] {
+    for kind in [PROMOTED, ORDERED, EXPIRED] {
         if let Some(first) = reopening.while_closed(kind).next() {
             let count = reopening.while_closed(kind).count();
             finding.wrong(format!(

@@ -2,7 +2,8 @@
 
 use firstcome_jepsen::record::copy::DataCopy;
 use firstcome_jepsen::record::reopening::{
-    Answer, CLOSED, EXPIRED, ORDERED, PROMOTED, Purchase, Reopening, ShopEvent, Stage, Way,
+    Answer, CANCELED, CLOSED, EXPIRED, ORDERED, PROMOTED, Purchase, Reopening, ShopEvent, Stage,
+    Way,
 };
 
 use super::fixture::Run;
@@ -29,7 +30,7 @@ pub(super) fn reopened(run: &mut Run) -> &mut Reopening {
         released: 60,
         events: vec![
             event(50, CLOSED, "sal_c"),
-            event(50, EXPIRED, "ord_h"),
+            event(50, CANCELED, "ord_h"),
             event(60, PROMOTED, "wle_a"),
             event(60, ORDERED, "ord_w"),
         ],
@@ -44,6 +45,7 @@ const CASES: &[Case] = &[
     (|_| {}, Unknown, &["nobody tried"]),
     (|run| run.copies.push(DataCopy::default()), Unknown, &["copy 0"]),
     (|run| reopened(run).events[2].revision = 59, False, &["wle_a", "59"]),
+    (|run| reopened(run).events[1].name = EXPIRED.into(), False, &["ord_h", "50"]),
     (|run| reopened(run).events[3].revision = 59, False, &["ord_w", "59"]),
     (|run| reopened(run).purchases[0].answer = Answer::Accepted(55), False, &["sal_w", "55"]),
     (|run| reopened(run).purchases[1].answer = Answer::Accepted(56), False, &["Join", "56"]),

@@ -153,7 +153,7 @@ const FLOORS: &[FloorCase] = &[
         Some((0, 5)),
     ),
     (|run| _ = reopened(run), "sales that closed before a release", None),
-    (|run| _ = reopened(run), "holds that expired before a release", None),
+    (|run| _ = reopened(run), "holds that were canceled before a release", None),
     (|run| _ = reopened(run), "places in line after a restore", None),
     (
         |run| reopened(run).events[0].revision = 60,
@@ -162,7 +162,7 @@ const FLOORS: &[FloorCase] = &[
     ),
     (
         |run| reopened(run).events[1].revision = 60,
-        "holds that expired before a release",
+        "holds that were canceled before a release",
         Some((0, 1)),
     ),
     (|run| reopened(run).waiting.clear(), "places in line after a restore", Some((0, 1))),

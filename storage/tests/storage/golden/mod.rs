@@ -3,8 +3,8 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` to `golden/v5` have the
-//! values of levels 3 to 5. All are released, so nothing rewrites them. For a level that is not released,
+//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` to `golden/v6` have the
+//! values of levels 3 to 6. Levels 1 to 5 are released, so nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
@@ -24,7 +24,7 @@ use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use self::values::{Values, level2, level3, level4, level5};
+use self::values::{Values, level2, level3, level4, level5, level6};
 use crate::contents::contents;
 use crate::recorded::{Home, further, golden, raised, recorded, unhex};
 use crate::shop::{LOG, STATE, entries, identity};
@@ -71,13 +71,18 @@ fn values_at_level_4_are_byte_for_byte_what_they_were() {
 
 #[test]
 fn values_at_level_5_are_byte_for_byte_what_they_were() {
-    compare("v5/values.hex", &level5::all());
+    compare("v5/values.hex", &level5::all(Level::FIFTH));
+}
+
+#[test]
+fn values_at_level_6_are_byte_for_byte_what_they_were() {
+    compare("v6/values.hex", &level6::all());
 }
 
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
 fn every_row_kind_and_every_command_is_on_record() {
-    let values = level5::all().encoded;
+    let values = level6::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }

@@ -1,8 +1,8 @@
-//! Coverage of restored shops: did timers free units before the release, and did anybody wait?
+//! Coverage of restored shops: were units freed before the release, and did anybody wait?
 
 use super::{Evidence, Finding, floor};
 use crate::judge::check::restores;
-use crate::record::reopening::{CLOSED, EXPIRED};
+use crate::record::reopening::{CANCELED, CLOSED};
 
 /// Judges a run that restores its copies.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
@@ -13,6 +13,6 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     let count = |name| all().map(|it| it.while_closed(name).count()).sum();
     let mut need = |what: &str, seen: usize| floor(what, seen as u64, 1, finding);
     need("sales that closed before a release", count(CLOSED));
-    need("holds that expired before a release", count(EXPIRED));
+    need("holds that were canceled before a release", count(CANCELED));
     need("places in line after a restore", all().map(|it| it.waiting.len()).sum());
 }

@@ -160,8 +160,8 @@ pub(crate) fn results() -> Vec<Done> {
 }
 
 /// Every value with its name, encoded.
-pub(crate) fn all() -> Values {
-    let mut values = level4::all(Level::FIFTH);
+pub(crate) fn all(level: Level) -> Values {
+    let mut values = level4::all(level);
     let all = &mut values;
     let (alarm_mails, restore_purpose) = level_5_rows();
     add_row(all, &alarm_mails);

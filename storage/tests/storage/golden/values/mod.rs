@@ -1,4 +1,4 @@
-//! Values of feature level 1; new ones go into [`level5`].
+//! Values of feature level 1; new ones go into [`level6`].
 //!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
 
@@ -6,6 +6,7 @@ pub(super) mod level2;
 pub(super) mod level3;
 pub(super) mod level4;
 pub(super) mod level5;
+pub(super) mod level6;
 
 use std::sync::Arc;
 
