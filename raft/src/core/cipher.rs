@@ -22,6 +22,11 @@ impl CipherSlot {
         self.0.get_or_init(|| cipher);
     }
 
+    /// Returns the cipher, once it is set.
+    pub(crate) fn get(&self) -> Option<&dyn Cipher> {
+        self.0.get().map(|cipher| &**cipher)
+    }
+
     /// Returns the cipher and active key version for encrypting backups and log archive files.
     /// Fails if encryption is required but no cipher is set yet.
     ///

@@ -226,6 +226,12 @@ impl Leadership {
             && self.metrics.borrow_watched().current_leader == Some(self.id)
     }
 
+    /// Returns the term in which this node is the elected leader, or `None` if it is not.
+    pub(crate) fn leading_term(&self) -> Option<u64> {
+        let term = self.metrics.borrow_watched().vote.leader_id.term;
+        self.is_leader().then_some(term)
+    }
+
     /// Whether this leader heard from a majority lately; a lone voter always has.
     pub(crate) fn has_quorum(&self) -> bool {
         self.was_acked(&self.metrics.borrow_watched(), self.silence_max)

@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 pub(crate) mod batcher;
 pub(crate) mod cipher;
+pub(crate) mod clearance;
 pub(crate) mod clock;
 pub(crate) mod disk_space;
 pub(crate) mod files;
@@ -32,6 +33,7 @@ use tokio::time::Instant;
 
 use self::admission::Admission;
 use self::batcher::Queued;
+use self::clearance::Clearance;
 use self::clock::Clock;
 use self::disk_space::DiskSpace;
 use self::health::Health;
@@ -91,6 +93,7 @@ pub(crate) struct Core {
     pub(crate) cipher: cipher::CipherSlot,
     pub(crate) order_archive: OrderArchive,
     pub(crate) health: Health,
+    pub(crate) clearance: Clearance,
     /// Held by the leader from counting the members until it has changed them.
     pub(crate) membership_lock: tokio::sync::Mutex<()>,
     pub(crate) pool: Arc<ConnectionPool>,
@@ -218,6 +221,21 @@ impl Core {
         let (now, period_ns) = (Instant::now(), period.as_nanos().max(1));
         let passed = Duration::from_nanos_u128((now - self.started).as_nanos() % period_ns);
         tokio::time::sleep_until(now + period - passed).await;
+    }
+
+    /// Returns whether this node is a new leader that must wait for the application's check.
+    pub(crate) fn awaits_clearance(&self) -> bool {
+        self.leadership.leading_term().is_some_and(|term| self.clearance.is_awaited(term))
+            && self.read(|rows| self.application.checks_new_leaders(rows)).unwrap_or(false)
+    }
+
+    /// Closes the shop on this node if the rows say that they are out of date.
+    pub(crate) fn follow_stale_data(&self) {
+        if !self.health.is_stale()
+            && let Ok(Some(why)) = self.read(|rows| self.application.why_stale(rows))
+        {
+            self.health.set_stale(why);
+        }
     }
 
     /// Pauses a polling loop for at least `period`. If `has_work` returns `false`, also waits until

@@ -84,6 +84,18 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
+    /// Returns whether a new leader must wait for [`crate::Node::clear_leader`] before it runs timers.
+    /// It waits a few seconds at most.
+    fn checks_new_leaders(&self, _rows: &ReadView) -> bool {
+        false
+    }
+
+    /// Returns why the rows are known to be out of date, if they are. The node then refuses every
+    /// command but those of [`Application::is_for_repair`].
+    fn why_stale(&self, _rows: &ReadView) -> Option<String> {
+        None
+    }
+
     /// Returns the command that the leader must propose first after the cluster had no quorum from
     /// `since` until `now`, or `None` if none is needed. This is also called in normal operation,
     /// to learn whether an outage would matter.

@@ -4,6 +4,7 @@ use firstcome_domain::kernel::version::Level;
 use futures_util::future::BoxFuture;
 mod compaction;
 mod damage;
+mod history;
 #[cfg(simulation)]
 pub mod observe;
 mod server;
@@ -38,6 +39,7 @@ use tokio::task::JoinHandle;
 use crate::core::Core;
 use crate::core::admission::Admission;
 use crate::core::cipher::CipherSlot;
+use crate::core::clearance::Clearance;
 use crate::core::clock::Clock;
 use crate::core::disk_space::DiskSpace;
 use crate::core::health::Health;
@@ -213,6 +215,7 @@ impl Node {
             awaits_first_level: AtomicBool::new(identity.first_level > Some(state.level().0)),
             disk_space: DiskSpace::new(options.disk_low_bytes),
             health: Health::default(),
+            clearance: Clearance::new(log.last_index().unwrap_or(0).max(applied.get())),
             membership_lock: tokio::sync::Mutex::default(),
             log_archive: LogArchive::default(),
             cipher: CipherSlot::default(),
@@ -248,6 +251,7 @@ impl Node {
             }
             None => stale::check(&core).await?,
         }
+        core.follow_stale_data();
         core.leadership.set_suspended(listener.is_some() && bootstrap::is_initialized(&core.log));
         let mut tasks = vec![
             tokio::spawn(batcher::run(

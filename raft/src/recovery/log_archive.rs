@@ -10,7 +10,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use firstcome_domain::{Millis, Revision};
+use firstcome_storage::cipher::Encryption;
 use firstcome_storage::log_archive::{ArchiveWriter, Batch};
+use firstcome_storage::state::Applied;
 use firstcome_storage::{Error, Log};
 
 use crate::core::Core;
@@ -20,7 +22,7 @@ use crate::recovery::offline;
 use crate::store::state_machine::meta_of;
 
 /// Entries in one file, before compression: 8 MiB.
-const BATCH_BYTES_MAX: usize = 8 << 20;
+pub(crate) const BATCH_BYTES_MAX: usize = 8 << 20;
 /// How long a node that stops waits for its archive, which may be on a network disk that is gone.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
 
@@ -91,23 +93,15 @@ fn catch_up(core: &Core) -> Result<(), Error> {
         );
     }
     core.log_archive.advance(archived.unwrap_or(0));
-    let applied = core.state.applied();
-    let Some(end) = meta_of(&applied)?.last else { return Ok(()) };
-    // Right after a snapshot install, the log may still hold entries that were never committed.
-    if !holds(&core.log, end)? {
-        return Ok(());
-    }
-    let encryption = core.state.read(|rows| core.cipher.encryption(rows, core.state.level()))?;
-    let Ok(encryption) = encryption else { return Ok(()) };
+    let Some(source) = AppliedLog::of(core)? else { return Ok(()) };
     loop {
         let next = archived.map_or(0, |last| last + 1);
-        let entries = core.log.read(next..end.index() + 1, BATCH_BYTES_MAX)?;
-        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(()) };
+        let batch = source.batch_from(next)?;
+        let (Some(first), Some(last)) = (batch.entries.first(), batch.entries.last()) else {
+            return Ok(());
+        };
         let (first, last) = (first.index, last.index);
-        let is_end = last == end.index();
-        let hash =
-            if is_end { Some(applied.hash) } else { core.state.hash_at(Revision::new(last)) };
-        writer.write(&Batch { entries, hash }, applied.now, encryption.as_ref())?;
+        writer.write(&batch, source.applied.now, source.encryption.as_ref())?;
         if archived.is_some() && first > next {
             let (from, to) = (next, first - 1);
             tracing::warn!(from, to, "the archive of this node has a gap: take a backup now");
@@ -115,6 +109,39 @@ fn catch_up(core: &Core) -> Result<(), Error> {
         }
         archived = Some(last);
         core.log_archive.advance(last);
+    }
+}
+
+/// The entries that a node has applied, as the source of archive files.
+pub(crate) struct AppliedLog<'c> {
+    core: &'c Core,
+    pub(crate) applied: Applied,
+    pub(crate) encryption: Option<Encryption>,
+}
+
+impl<'c> AppliedLog<'c> {
+    /// Returns `None` while the encryption keys are missing, or the log lacks the last applied entry.
+    pub(crate) fn of(core: &'c Core) -> Result<Option<Self>, Error> {
+        let applied = core.state.applied();
+        let Some(end) = meta_of(&applied)?.last else { return Ok(None) };
+        // Right after a snapshot install, the log may still hold entries that were never committed.
+        if !holds(&core.log, end)? {
+            return Ok(None);
+        }
+        let encryption =
+            core.state.read(|rows| core.cipher.encryption(rows, core.state.level()))?;
+        Ok(encryption.ok().map(|encryption| Self { core, applied, encryption }))
+    }
+
+    /// Reads the entries for one file. They begin at `next`, or later if that entry was purged.
+    pub(crate) fn batch_from(&self, next: u64) -> Result<Batch, Error> {
+        let end = self.applied.index();
+        let entries = self.core.log.read(next..end + 1, BATCH_BYTES_MAX)?;
+        let hash = match entries.last() {
+            Some(last) if last.index < end => self.core.state.hash_at(Revision::new(last.index)),
+            _ => Some(self.applied.hash),
+        };
+        Ok(Batch { entries, hash })
     }
 }
 

@@ -166,7 +166,8 @@ fn replay(
 }
 
 impl RestoreTarget {
-    fn is_before(self, revision: u64, time: Option<Millis>) -> bool {
+    /// Returns whether this target lies before an entry with this revision and time.
+    pub fn is_before(self, revision: u64, time: Option<Millis>) -> bool {
         match self {
             Self::End => false,
             Self::Revision(last) => last < revision,

@@ -45,6 +45,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             if outage.is_over_for_follower() {
                 outage.record_quorum(ago);
             }
+        } else if core.health.is_stale() {
+            outage.record_quorum(Duration::ZERO);
         } else if core.leadership.has_quorum() && core.clock.is_fit() {
             let now = core.clock.now();
             let silence_ms =
@@ -55,7 +57,10 @@ pub(crate) async fn run(core: Arc<Core>) {
             else {
                 return;
             };
+            // Every command runs timers. If the whole shop was down, its data may be out of date.
+            let was_shop_down = outage.time_without_quorum() > core.started.elapsed();
             let is_reported = match command {
+                Some(_) if was_shop_down && core.awaits_clearance() => false,
                 Some(command) => propose::propose_first(&core, &command).await,
                 None => true,
             };

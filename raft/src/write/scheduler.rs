@@ -20,7 +20,8 @@ const HOUSEKEEPING_PERIOD: Duration = Duration::from_mins(1);
 const RULE_FAILURE_PAUSE: Duration = Duration::from_secs(10);
 
 /// Keeps proposing the application's due timer and cleanup commands while this node leads. Two
-/// leaders may do so at once. On every node, it also keeps the test clock's offset up to date.
+/// leaders may do so at once. On every node, it also keeps the test clock's offset up to date,
+/// and notices when the rows say that they are out of date.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut housekept = Instant::now();
     let mut ahead_ms = 0;
@@ -37,7 +38,9 @@ pub(crate) async fn run(core: Arc<Core>) {
         if core.options.follows_test_clock {
             core.clock.set_ahead(ahead_ms);
         }
-        if !core.leadership.is_leader() || core.admission.is_draining() || core.health.is_stale() {
+        core.follow_stale_data();
+        let is_stopped = core.admission.is_draining() || core.health.is_stale();
+        if !core.leadership.is_leader() || is_stopped || core.awaits_clearance() {
             continue;
         }
         let now = core.clock.now();

@@ -9,7 +9,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use firstcome_domain::Command;
+use firstcome_domain::restore::StaleData;
+use firstcome_domain::{Command, View as _};
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::query::ReadView;
@@ -23,6 +24,7 @@ use crate::format::types::Payload;
 use crate::interface::fatal::DamageKind;
 use crate::recovery::damage::{DamageRecord, Stage};
 use crate::recovery::offline::{self, OfflineNode, undecodable};
+use crate::store::command;
 use crate::store::state_machine::meta_of;
 
 /// Bytes of the log that are read at a time: 4 MiB.
@@ -63,11 +65,17 @@ impl Survivor {
         let mut members = meta.stored_membership().membership().clone();
         let (mut last, mut log_time_ms) = (meta.last.map(LogId::into_raft), applied.now.get());
         let mut decoded = Ok(());
+        // A shop that has closed because of its bucket has recorded that in its log.
+        let mut is_stale = dir.read(|rows| rows.get::<StaleData>(()).is_some()).unwrap_or(false);
         dir.entries(last.map_or(0, |id| id.index + 1)..u64::MAX, &mut |entry| {
             decoded = Entry::decode(entry.bytes).map(|entry| {
                 last = Some(entry.log_id);
                 match entry.payload {
-                    Payload::Normal(proposal) => log_time_ms = log_time_ms.max(proposal.now),
+                    Payload::Normal(proposal) => {
+                        log_time_ms = log_time_ms.max(proposal.now);
+                        is_stale |= command::name(&proposal.command)
+                            .is_ok_and(|it| it == "StaleDataReport");
+                    }
                     Payload::Membership(changed) => members = changed,
                     Payload::Blank => {}
                 }
@@ -93,7 +101,8 @@ impl Survivor {
             voters: members.get_joint_config().clone(),
             damage: DamageRecord::read(dir.disk(), dir.path())?
                 .filter(|it| it.stage != Stage::Joining)
-                .map(|it| it.kind),
+                .map(|it| it.kind)
+                .or(is_stale.then_some(DamageKind::Stale)),
         })
     }
 

@@ -37,6 +37,11 @@ enum Stage {
 }
 
 impl BackupWriter {
+    /// Returns the last revision that the backup has.
+    pub fn revision(&self) -> u64 {
+        self.rows.applied().index()
+    }
+
     /// Prepares a backup of these rows and archive files, for the node with this `identity`. `keys`
     /// are the versions that the rows and the encryption need. Only an encrypted backup gets the
     /// `attachment`.

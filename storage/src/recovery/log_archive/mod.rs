@@ -2,60 +2,31 @@
 //!
 //! ```text
 //! DIR/CLUSTER.INCARNATION.NODE/FIRST-LAST-TIME.log
-//!
-//! file    "firstcome log\n" | format u8 | body | xxh3 of all that u64
-//! body    format 1: parts, compressed with zstd
-//!         format 2: version of the master key u32 | the same, encrypted
-//! part    length u32 | bytes: first the head, as JSON, then one part per entry
 //! ```
 //!
 //! Each node writes a folder of its own, so nodes can share a directory without a lock. A reader
 //! uses all folders of an incarnation: one node's copy makes up for a gap or damage in another's.
+//! The leaders of a shop write the same files to one folder of its bucket, where they may overlap.
 
+mod file;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use bytes::{Buf as _, Bytes};
 use firstcome_domain::Millis;
-use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh3::xxh3_64;
 
+pub use self::file::{Batch, FileName};
 use crate::dir::Identity;
 use crate::disk::{Disk as _, RealDisk};
 use crate::error::Error;
-use crate::log::Entry;
-use crate::recovery::backup::{ZSTD_LEVEL, with_length};
-use crate::recovery::cipher::{Cipher, Encryption, Place};
-use crate::state::StateHash;
+use crate::recovery::cipher::{Cipher, Encryption};
 
-const MAGIC: &[u8] = b"firstcome log\n";
-const PLAIN: u8 = 1;
-const ENCRYPTED: u8 = 2;
 /// The file being written. Always the same name, so that what a crash left is overwritten.
 const PART: &str = "part";
-
-/// Consecutive committed entries.
-#[derive(Clone, Debug)]
-pub struct Batch {
-    /// At least one.
-    pub entries: Vec<Entry>,
-    /// The state hash after the last of them, if the node still knew it.
-    pub hash: Option<StateHash>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct BatchHeader {
-    /// `CLUSTER.INCARNATION`
-    history: String,
-    first: u64,
-    hash: Option<u128>,
-}
 
 /// One node's folder.
 #[derive(Clone, Debug)]
@@ -78,7 +49,7 @@ impl ArchiveWriter {
         // The last attempt may have ended between its rename and its sync.
         let made = RealDisk.make_dir(&self.folder).and_then(|()| RealDisk.sync_dir(&self.folder));
         made.map_err(|error| Error::io(&self.folder, error))?;
-        Ok(files(&self.folder)?.last().map(|file| *file.revisions.end()))
+        Ok(files(&self.folder)?.last().map(|file| *file.name.revisions.end()))
     }
 
     /// Atomically writes a batch of log entries as one archive file, encrypted if `encryption` is
@@ -89,21 +60,9 @@ impl ArchiveWriter {
         time: Millis,
         encryption: Option<&Encryption>,
     ) -> Result<(), Error> {
-        let (Some(first), Some(last)) = (batch.entries.first(), batch.entries.last()) else {
+        let Some((name, bytes)) = batch.encode(&self.history, time, encryption)? else {
             return Ok(());
         };
-        let hash = batch.hash.map(|hash| hash.0);
-        let head = BatchHeader { history: self.history.clone(), first: first.index, hash };
-        let name = format!("{:020}-{:020}-{}.log", first.index, last.index, time.get());
-        let packed = pack(&head, &batch.entries).map_err(|error| Error::io(&self.folder, error))?;
-        let mut bytes = match encryption {
-            Some(encryption) => {
-                let sealed = encryption.seal(&self.history, first.index, &packed)?;
-                [MAGIC, &[ENCRYPTED], &encryption.version.to_le_bytes(), &sealed].concat()
-            }
-            None => [MAGIC, &[PLAIN], &packed].concat(),
-        };
-        bytes.extend(xxh3_64(&bytes).to_le_bytes());
         let part = self.folder.join(PART);
         let write = || {
             if RealDisk.free_bytes(&self.folder)?.is_some_and(|free| free < self.reserve_bytes) {
@@ -112,7 +71,7 @@ impl ArchiveWriter {
             let file = RealDisk.create(&part)?;
             file.write_at(0, &bytes)?;
             file.sync()?;
-            RealDisk.rename(&part, &self.folder.join(name))?;
+            RealDisk.rename(&part, &self.folder.join(name.to_string()))?;
             RealDisk.sync_dir(&self.folder)
         };
         write().map_err(|error| Error::io(&self.folder, error))
@@ -122,7 +81,7 @@ impl ArchiveWriter {
     pub fn prune(&self, time: Millis) -> Result<(), Error> {
         let mut files = files(&self.folder)?;
         files.pop();
-        let mut old = files.iter().take_while(|file| file.time < time);
+        let mut old = files.iter().take_while(|file| file.name.time < time);
         old.try_for_each(|it| RealDisk.remove(&it.path).map_err(|error| Error::io(&it.path, error)))
     }
 }
@@ -130,7 +89,7 @@ impl ArchiveWriter {
 /// What all nodes have archived of one incarnation of a cluster.
 pub struct Archive {
     history: String,
-    /// For each node, in order.
+    /// Sequences of files that do not overlap, each in order. Usually there is one for each node.
     folders: Vec<Vec<ArchiveFile>>,
     cipher: Option<Arc<dyn Cipher>>,
     successors: Vec<Self>,
@@ -150,7 +109,7 @@ impl Archive {
         for name in names(dir)? {
             let of = incarnation_of(&name, cluster_uuid).filter(|of| *of >= incarnation);
             if let Some(of) = of {
-                found.entry(of).or_default().push(files(&dir.join(name))?);
+                found.entry(of).or_default().extend(without_overlaps(files(&dir.join(name))?));
             }
         }
         if found.is_empty() {
@@ -174,20 +133,20 @@ impl Archive {
 
     /// The log time of the newest file.
     pub fn newest(&self) -> Option<Millis> {
-        self.folders.iter().filter_map(|files| Some(files.last()?.time)).max()
+        self.folders.iter().filter_map(|files| Some(files.last()?.name.time)).max()
     }
 
     /// Returns the highest revision in any file, by the file names.
     pub fn last_revision(&self) -> Option<u64> {
-        self.folders.iter().filter_map(|files| Some(*files.last()?.revisions.end())).max()
+        self.folders.iter().filter_map(|files| Some(*files.last()?.name.revisions.end())).max()
     }
 
     /// Returns the first revision at or after `revision` that no archive file covers. Goes by the
     /// file names, without reading the files.
     pub fn first_missing(&self, mut revision: u64) -> u64 {
         while let Some(file) =
-            self.at_or_after(revision).find(|it| it.revisions.contains(&revision))
-            && let Some(next) = file.revisions.end().checked_add(1)
+            self.at_or_after(revision).find(|it| it.name.revisions.contains(&revision))
+            && let Some(next) = file.name.revisions.end().checked_add(1)
         {
             revision = next;
         }
@@ -196,17 +155,21 @@ impl Archive {
 
     /// Compares every file with its checksum, which needs no key.
     pub fn check(&self) -> Result<(), Error> {
-        self.folders.iter().flatten().try_for_each(|file| file.checked().map(drop))
+        self.folders
+            .iter()
+            .flatten()
+            .try_for_each(|it| file::checked(&it.path, &it.bytes()?).map(drop))
     }
 
     /// Iterates over the archived entries from `revision` on, one batch per file. Skips gaps.
     /// Yields an error for an unreadable file, and continues after it.
     pub fn batches(&self, mut revision: u64) -> impl Iterator<Item = Result<Batch, Error>> {
         std::iter::from_fn(move || {
-            let file = self.at_or_after(revision).min_by_key(|file| file.revisions.start())?;
-            let read = self.read(revision.max(*file.revisions.start())).transpose()?;
+            let file = self.at_or_after(revision).min_by_key(|file| file.name.revisions.start())?;
+            let read = self.read(revision.max(*file.name.revisions.start())).transpose()?;
             let last = read.as_ref().ok().and_then(|batch| batch.entries.last());
-            revision = last.map_or(*file.revisions.end(), |entry| entry.index).checked_add(1)?;
+            revision =
+                last.map_or(*file.name.revisions.end(), |entry| entry.index).checked_add(1)?;
             Some(read)
         })
     }
@@ -215,8 +178,11 @@ impl Archive {
     /// file has it. Fails if every node's copy is unreadable.
     pub fn read(&self, revision: u64) -> Result<Option<Batch>, Error> {
         let mut damage = None;
-        for file in self.at_or_after(revision).filter(|file| file.revisions.contains(&revision)) {
-            match file.read(&self.history, self.cipher.as_deref()) {
+        for file in
+            self.at_or_after(revision).filter(|file| file.name.revisions.contains(&revision))
+        {
+            let (place, cipher) = ((&*file.path, &file.name), self.cipher.as_deref());
+            match file.bytes().and_then(|it| Batch::decode(place, &self.history, &it, cipher)) {
                 Ok(mut batch) => {
                     batch.entries.retain(|entry| entry.index >= revision);
                     return Ok(Some(batch));
@@ -229,89 +195,31 @@ impl Archive {
 
     /// Where the archive continues after a revision that it lacks; `None` if it ends there.
     pub fn resumes_after(&self, missing: u64) -> Option<u64> {
-        self.at_or_after(missing).map(|file| *file.revisions.start()).min()
+        self.at_or_after(missing).map(|file| *file.name.revisions.start()).min()
     }
 
     /// Each node's first file that does not end before `revision`.
     fn at_or_after(&self, revision: u64) -> impl Iterator<Item = &ArchiveFile> {
         self.folders.iter().filter_map(move |files| {
-            files.get(files.partition_point(|file| *file.revisions.end() < revision))
+            files.get(files.partition_point(|file| *file.name.revisions.end() < revision))
         })
     }
 }
 
-/// A file, and what its name says.
+/// A file in a folder.
 struct ArchiveFile {
     path: PathBuf,
-    revisions: RangeInclusive<u64>,
-    time: Millis,
+    name: FileName,
 }
 
 impl ArchiveFile {
-    fn named(folder: &Path, name: &str) -> Option<Self> {
-        let (first, rest) = name.strip_suffix(".log")?.split_once('-')?;
-        let (last, time) = rest.split_once('-')?;
-        let revisions = first.parse().ok()?..=last.parse().ok()?;
-        Some(Self { path: folder.join(name), revisions, time: Millis::new(time.parse().ok()?) })
-    }
-
-    /// Reads the file, verifies its trailing checksum, and returns the bytes before it.
-    fn checked(&self) -> Result<Vec<u8>, Error> {
-        let mut bytes = RealDisk.read(&self.path).map_err(|error| Error::io(&self.path, error))?;
-        let whole = bytes.split_last_chunk();
-        let Some((body, _)) = whole.filter(|(body, sum)| xxh3_64(body).to_le_bytes() == **sum)
-        else {
-            let detail = "its checksum does not match: it was cut short or changed";
-            return Err(Error::corrupt(&self.path, detail));
-        };
-        bytes.truncate(body.len());
-        Ok(bytes)
-    }
-
-    fn read(&self, history: &str, cipher: Option<&dyn Cipher>) -> Result<Batch, Error> {
-        let damaged = |detail| Error::corrupt(&self.path, detail);
-        let decoded = match self.checked()?.strip_prefix(MAGIC) {
-            Some([PLAIN, packed @ ..]) => unpack(packed),
-            Some([ENCRYPTED, a, b, c, d, sealed @ ..]) => {
-                let version = u32::from_le_bytes([*a, *b, *c, *d]);
-                let place = Place { version, file: history, part: *self.revisions.start() };
-                let packed = cipher.and_then(|cipher| cipher.open(place, sealed));
-                unpack(&packed.ok_or_else(|| Error::Key { path: self.path.clone(), version })?)
-            }
-            _ => {
-                let detail = "a later release wrote it: restore with that release".to_owned();
-                return Err(Error::Foreign { path: self.path.clone(), detail });
-            }
-        };
-        let (head, entries) = decoded.ok_or_else(|| damaged("it cannot be decoded"))?;
-        let revisions = entries.iter().map(|entry| entry.index);
-        if head.history != history || !revisions.eq(self.revisions.clone()) {
-            return Err(damaged("its content does not match its name and folder"));
-        }
-        Ok(Batch { entries, hash: head.hash.map(StateHash) })
+    fn bytes(&self) -> Result<Vec<u8>, Error> {
+        RealDisk.read(&self.path).map_err(|error| Error::io(&self.path, error))
     }
 }
 
-fn pack(head: &BatchHeader, entries: &[Entry]) -> io::Result<Vec<u8>> {
-    let mut parts = with_length(&serde_json::to_vec(head)?);
-    for entry in entries {
-        parts.append(&mut with_length(&entry.bytes));
-    }
-    zstd::bulk::compress(&parts, ZSTD_LEVEL)
-}
-
-fn unpack(packed: &[u8]) -> Option<(BatchHeader, Vec<Entry>)> {
-    let mut rest = Bytes::from(zstd::decode_all(packed).ok()?);
-    let mut parts = std::iter::from_fn(|| {
-        let length = rest.try_get_u32_le().ok()? as usize;
-        (length <= rest.len()).then(|| rest.split_to(length))
-    });
-    let head: BatchHeader = serde_json::from_slice(&parts.next()?).ok()?;
-    let entries = parts.zip(head.first..).map(|(bytes, index)| Entry { index, bytes }).collect();
-    Some((head, entries))
-}
-
-fn history(cluster_uuid: &str, incarnation: u32) -> String {
+/// Returns the name of a history in folders and files: `CLUSTER.INCARNATION`.
+pub fn history(cluster_uuid: &str, incarnation: u32) -> String {
     format!("{cluster_uuid}.{incarnation}")
 }
 
@@ -323,7 +231,25 @@ fn incarnation_of(folder: &str, cluster_uuid: &str) -> Option<u32> {
 
 /// The files of a folder, oldest first.
 fn files(folder: &Path) -> Result<Vec<ArchiveFile>, Error> {
-    Ok(names(folder)?.iter().filter_map(|name| ArchiveFile::named(folder, name)).collect())
+    let file =
+        |name: &String| Some(ArchiveFile { path: folder.join(name), name: FileName::parse(name)? });
+    Ok(names(folder)?.iter().filter_map(file).collect())
+}
+
+/// Distributes the sorted files of a folder over sequences in which no two files share a revision.
+fn without_overlaps(files: Vec<ArchiveFile>) -> Vec<Vec<ArchiveFile>> {
+    let mut sequences: Vec<Vec<ArchiveFile>> = Vec::new();
+    for file in files {
+        let first = file.name.revisions.start();
+        let fits = |it: &&mut Vec<ArchiveFile>| {
+            it.last().is_some_and(|last| last.name.revisions.end() < first)
+        };
+        match sequences.iter_mut().find(fits) {
+            Some(sequence) => sequence.push(file),
+            None => sequences.push(vec![file]),
+        }
+    }
+    sequences
 }
 
 fn names(dir: &Path) -> Result<Vec<String>, Error> {

@@ -2,8 +2,12 @@
 
 use std::fs;
 
+use bytes::Bytes;
+
 use super::*;
 use crate::dir::IdentityState;
+use crate::log::Entry;
+use crate::state::StateHash;
 
 /// A node that has archived these ranges, each at the time of its last revision.
 fn node(dir: &Path, name: &str, incarnation: u32, ranges: &[(u32, u32)]) -> ArchiveWriter {
@@ -82,6 +86,16 @@ fn batches_go_on_past_gaps_and_damage_and_later_incarnations_are_listed() {
     assert!(archive.check().is_err());
     let newest: Vec<_> = archive.successors().iter().filter_map(Archive::newest).collect();
     assert_eq!(newest, [60, 70].map(Millis::new));
+}
+
+/// A deposed leader may upload a short file after its successor has uploaded a longer one.
+#[test]
+fn files_of_one_folder_may_overlap() {
+    let here = tempfile::tempdir().unwrap();
+    node(here.path(), "log", 1, &[(1, 9), (2, 3), (4, 5), (8, 11)]);
+    assert_eq!(read(here.path(), 6).unwrap(), ["6", "7", "8", "9"]);
+    let archive = Archive::open(here.path(), "c", 1, None).unwrap().unwrap();
+    assert_eq!((archive.first_missing(1), archive.last_revision()), (12, Some(11)));
 }
 
 #[test]

@@ -1,0 +1,39 @@
+//! A new leader runs no timers until the application has checked that its data is current.
+
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+/// The longest wait for the application, which normally gives up a little earlier.
+const WAIT_MAX: Duration = Duration::from_secs(4);
+
+/// Whether the application has cleared this node's latest leadership.
+pub(crate) struct Clearance {
+    /// The index at which the log ended when the node started.
+    pub(crate) index_at_start: u64,
+    /// The latest term in which this node has led, and until when it waits in that term.
+    latest: Mutex<Option<(u64, Instant)>>,
+}
+
+impl Clearance {
+    pub(crate) const fn new(index_at_start: u64) -> Self {
+        Self { index_at_start, latest: Mutex::new(None) }
+    }
+
+    /// Ends the wait of the leader of `term`.
+    pub(crate) fn clear(&self, term: u64) {
+        let mut latest = self.latest.lock();
+        if latest.is_none_or(|(known, _)| known <= term) {
+            *latest = Some((term, Instant::now()));
+        }
+    }
+
+    /// Returns whether the leader of `term` still has to wait. The first call in a term starts the wait.
+    pub(crate) fn is_awaited(&self, term: u64) -> bool {
+        let mut latest = self.latest.lock();
+        let known = latest.filter(|(known, _)| *known >= term);
+        let (_, until) = *latest.insert(known.unwrap_or((term, Instant::now() + WAIT_MAX)));
+        Instant::now() < until
+    }
+}

@@ -1,0 +1,116 @@
+//! The part of a node's handle with which the application keeps a copy of the log elsewhere, and
+//! compares the node with that copy.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+
+use firstcome_domain::{Action, Millis, Revision, Stamp};
+use firstcome_storage::Error;
+use firstcome_storage::log_archive::{Batch, FileName, history};
+
+use super::Node;
+use crate::core::{Core, files};
+use crate::format::entry::Entry;
+use crate::format::types::Payload;
+use crate::recovery::log_archive::{AppliedLog, BATCH_BYTES_MAX};
+use crate::recovery::offline::{self, undecodable};
+use crate::store::command;
+use crate::store::counters::Counters;
+
+impl Node {
+    /// Packs applied entries from `next` on as one file of the log archive. The file begins later if
+    /// that entry was purged. Its name has the time of its newest command, by which
+    /// [`Self::differs_from_log_file`] recognises it. Returns `None` if nothing can be packed now.
+    pub async fn pack_log_file(&self, next: u64) -> io::Result<Option<(FileName, Vec<u8>)>> {
+        self.on_disk_thread(move |core| {
+            let Some(source) = AppliedLog::of(core)? else { return Ok(None) };
+            let batch = source.batch_from(next)?;
+            let time = newest_time(&offline::decode(batch.entries.clone())?);
+            let own = history(&core.identity.cluster_uuid, core.identity.incarnation);
+            batch.encode(&own, time.unwrap_or(source.applied.now), source.encryption.as_ref())
+        })
+        .await
+    }
+
+    /// Returns whether this node has other entries at the revisions of a file from
+    /// [`Self::pack_log_file`]. Returns `None` if it cannot tell, because it has purged some of them,
+    /// or none of them is a command.
+    pub async fn differs_from_log_file(&self, name: FileName) -> io::Result<Option<bool>> {
+        self.on_disk_thread(move |core| {
+            let (first, last) = (*name.revisions.start(), *name.revisions.end());
+            let entries = core.log.read(first..last.saturating_add(1), 2 * BATCH_BYTES_MAX)?;
+            if !entries.iter().map(|it| it.index).eq(name.revisions) {
+                return Ok(None);
+            }
+            Ok(newest_time(&offline::decode(entries)?).map(|time| time != name.time))
+        })
+        .await
+    }
+
+    /// Returns the commands in an archive file of this cluster's history `incarnation`.
+    pub async fn unpack_log_file(
+        &self,
+        incarnation: u32,
+        name: FileName,
+        bytes: Vec<u8>,
+    ) -> io::Result<Vec<(Stamp, Action)>> {
+        self.on_disk_thread(move |core| {
+            let (path, of) = (name.to_string(), history(&core.identity.cluster_uuid, incarnation));
+            let batch = Batch::decode((Path::new(&path), &name), &of, &bytes, core.cipher.get())?;
+            let (mut commands, counters) = (Vec::new(), Counters::default());
+            for entry in offline::decode(batch.entries)? {
+                let Payload::Normal(proposal) = entry.payload else { continue };
+                let command = command::decode(&proposal.command, &counters).map_err(undecodable)?;
+                let (revision, now) =
+                    (Revision::new(entry.log_id.index), Millis::new(proposal.now));
+                commands.push((Stamp { revision, now }, command.action));
+            }
+            Ok(commands)
+        })
+        .await
+    }
+
+    /// Returns the revision at which this node's log ended when it started.
+    pub fn revision_at_start(&self) -> Revision {
+        Revision::new(self.core.clearance.index_at_start)
+    }
+
+    /// Returns the term in which this node leads, or `None` if it does not.
+    pub fn leading_term(&self) -> Option<u64> {
+        self.core.leadership.leading_term()
+    }
+
+    /// Lets this node run timers as the leader of `term`: see [`crate::Application::checks_new_leaders`].
+    pub fn clear_leader(&self, term: u64) {
+        self.core.clearance.clear(term);
+    }
+
+    /// Returns whether this node is a new leader that the application has not cleared yet.
+    pub fn awaits_clearance(&self) -> bool {
+        self.core.awaits_clearance()
+    }
+
+    /// Closes the shop on this node until it stops, because a later state of it exists.
+    pub fn close_as_stale(&self, why: String) {
+        self.core.health.set_stale(why);
+    }
+
+    async fn on_disk_thread<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Core) -> Result<T, Error> + Send + 'static,
+    ) -> io::Result<T> {
+        let core = Arc::clone(&self.core);
+        let done = files::spawn_blocking(move || work(&core)).await;
+        done.map_err(|_| io::Error::other("the node is stopping"))?.map_err(io::Error::other)
+    }
+}
+
+/// Returns the time of the newest command among these entries, if there is one.
+fn newest_time(entries: &[Entry]) -> Option<Millis> {
+    let time = |entry: &Entry| match &entry.payload {
+        Payload::Normal(proposal) => Some(Millis::new(proposal.now)),
+        Payload::Membership(_) | Payload::Blank => None,
+    };
+    entries.iter().filter_map(time).max()
+}

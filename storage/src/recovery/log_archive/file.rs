@@ -1,0 +1,153 @@
+//! The name and the content of one file of the log archive.
+//!
+//! ```text
+//! file    "firstcome log\n" | format u8 | body | xxh3 of all that u64
+//! body    format 1: parts, compressed with zstd
+//!         format 2: version of the master key u32 | the same, encrypted
+//! part    length u32 | bytes: first the head, as JSON, then one part per entry
+//! ```
+
+use std::ops::RangeInclusive;
+use std::path::Path;
+use std::{fmt, io};
+
+use bytes::{Buf as _, Bytes};
+use firstcome_domain::Millis;
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::error::Error;
+use crate::log::Entry;
+use crate::recovery::backup::{ZSTD_LEVEL, with_length};
+use crate::recovery::cipher::{Cipher, Encryption, Place};
+use crate::state::StateHash;
+
+const MAGIC: &[u8] = b"firstcome log\n";
+const PLAIN: u8 = 1;
+const ENCRYPTED: u8 = 2;
+
+/// What the name of a file says: `FIRST-LAST-TIME.log`. Names sort by their first revision.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FileName {
+    /// The revisions of its entries.
+    pub revisions: RangeInclusive<u64>,
+    /// None of its entries is later than this.
+    pub time: Millis,
+}
+
+impl FileName {
+    /// Parses a name. Returns `None` unless it is that of an archive file.
+    pub fn parse(name: &str) -> Option<Self> {
+        let (first, rest) = name.strip_suffix(".log")?.split_once('-')?;
+        let (last, time) = rest.split_once('-')?;
+        let revisions = first.parse().ok()?..=last.parse().ok()?;
+        Some(Self { revisions, time: Millis::new(time.parse().ok()?) })
+    }
+}
+
+impl fmt::Display for FileName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (first, last) = (self.revisions.start(), self.revisions.end());
+        write!(f, "{first:020}-{last:020}-{}.log", self.time.get())
+    }
+}
+
+/// Consecutive committed entries.
+#[derive(Clone, Debug)]
+pub struct Batch {
+    /// At least one.
+    pub entries: Vec<Entry>,
+    /// The state hash after the last of them, if the node still knew it.
+    pub hash: Option<StateHash>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct BatchHeader {
+    /// `CLUSTER.INCARNATION`
+    history: String,
+    first: u64,
+    hash: Option<u128>,
+}
+
+impl Batch {
+    /// Returns the name and the bytes of this batch as a file of `history`, encrypted if
+    /// `encryption` is given. Returns `None` if there are no entries.
+    pub fn encode(
+        &self,
+        history: &str,
+        time: Millis,
+        encryption: Option<&Encryption>,
+    ) -> Result<Option<(FileName, Vec<u8>)>, Error> {
+        let (Some(first), Some(last)) = (self.entries.first(), self.entries.last()) else {
+            return Ok(None);
+        };
+        let hash = self.hash.map(|hash| hash.0);
+        let head = BatchHeader { history: history.to_owned(), first: first.index, hash };
+        let packed =
+            pack(&head, &self.entries).map_err(|error| Error::io(Path::new(history), error))?;
+        let mut bytes = match encryption {
+            Some(encryption) => {
+                let sealed = encryption.seal(history, first.index, &packed)?;
+                [MAGIC, &[ENCRYPTED], &encryption.version.to_le_bytes(), &sealed].concat()
+            }
+            None => [MAGIC, &[PLAIN], &packed].concat(),
+        };
+        bytes.extend(xxh3_64(&bytes).to_le_bytes());
+        Ok(Some((FileName { revisions: first.index..=last.index, time }, bytes)))
+    }
+
+    /// Verifies and decodes the bytes of the file `name` of `history`. Errors name `path`.
+    pub fn decode(
+        (path, name): (&Path, &FileName),
+        history: &str,
+        bytes: &[u8],
+        cipher: Option<&dyn Cipher>,
+    ) -> Result<Self, Error> {
+        let damaged = |detail| Error::corrupt(path, detail);
+        let decoded = match checked(path, bytes)?.strip_prefix(MAGIC) {
+            Some([PLAIN, packed @ ..]) => unpack(packed),
+            Some([ENCRYPTED, a, b, c, d, sealed @ ..]) => {
+                let version = u32::from_le_bytes([*a, *b, *c, *d]);
+                let place = Place { version, file: history, part: *name.revisions.start() };
+                let packed = cipher.and_then(|cipher| cipher.open(place, sealed));
+                unpack(&packed.ok_or_else(|| Error::Key { path: path.to_owned(), version })?)
+            }
+            _ => {
+                let detail = "a later release wrote it: restore with that release".to_owned();
+                return Err(Error::Foreign { path: path.to_owned(), detail });
+            }
+        };
+        let (head, entries) = decoded.ok_or_else(|| damaged("it cannot be decoded"))?;
+        let revisions = entries.iter().map(|entry| entry.index);
+        if head.history != history || !revisions.eq(name.revisions.clone()) {
+            return Err(damaged("its content does not match its name and folder"));
+        }
+        Ok(Self { entries, hash: head.hash.map(StateHash) })
+    }
+}
+
+/// Verifies the checksum at the end of a file, and returns the bytes before it.
+pub(super) fn checked<'b>(path: &Path, bytes: &'b [u8]) -> Result<&'b [u8], Error> {
+    let whole = bytes.split_last_chunk().filter(|(body, sum)| xxh3_64(body).to_le_bytes() == **sum);
+    let detail = "its checksum does not match: it was cut short or changed";
+    whole.map(|(body, _)| body).ok_or_else(|| Error::corrupt(path, detail))
+}
+
+fn pack(head: &BatchHeader, entries: &[Entry]) -> io::Result<Vec<u8>> {
+    let mut parts = with_length(&serde_json::to_vec(head)?);
+    for entry in entries {
+        parts.append(&mut with_length(&entry.bytes));
+    }
+    zstd::bulk::compress(&parts, ZSTD_LEVEL)
+}
+
+fn unpack(packed: &[u8]) -> Option<(BatchHeader, Vec<Entry>)> {
+    let mut rest = Bytes::from(zstd::decode_all(packed).ok()?);
+    let mut parts = std::iter::from_fn(|| {
+        let length = rest.try_get_u32_le().ok()? as usize;
+        (length <= rest.len()).then(|| rest.split_to(length))
+    });
+    let head: BatchHeader = serde_json::from_slice(&parts.next()?).ok()?;
+    let entries = parts.zip(head.first..).map(|(bytes, index)| Entry { index, bytes }).collect();
+    Some((head, entries))
+}
