@@ -35,6 +35,11 @@ pub struct ConnectionBody {
     /// In the response to `new_account`: how many payments can no longer be refunded here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrefundable_payments: Option<u64>,
+    /// In the response to a change: what the operator should know, such as that another shop has files
+    /// in the bucket.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!([]))]
+    pub warnings: Vec<String>,
 }
 
 patch! {

@@ -98,6 +98,32 @@ impl KeyringBody {
     }
 }
 
+/// Shows that a copy of the master key exists, without revealing it. `firstcome keys check` makes it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "checks": ["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"] }))]
+pub struct KeyCopyProof {
+    /// A check value of each version in the copy, in hexadecimal.
+    #[schema(example = json!(["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"]))]
+    pub checks: Vec<String>,
+}
+
+impl KeyCopyProof {
+    /// Takes the place of a cluster's id when the check values are computed.
+    pub const LABEL: &'static str = "key copy";
+}
+
+/// A copy of the master key has the active version.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = KeyCopyCheck)]
+pub struct KeyCopyBody {
+    /// Always `key_copy_check`.
+    #[schema(example = "key_copy_check")]
+    pub object: Cow<'static, str>,
+    /// The active version.
+    pub version: u32,
+}
+
 /// A key is to be replaced.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -70,6 +70,7 @@ pub mod product_flag;
 pub mod reconciliation;
 pub mod refund;
 pub mod reminder;
+pub mod reopening;
 pub mod revenue;
 pub mod rfc3339;
 pub mod sale;

@@ -13,8 +13,8 @@ use crate::{
     diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
     ledger, me, membership, message, money, month, name, operations, order, order_archive,
     order_search, outcome, payment, payment_method, product, reconciliation, refund, reminder,
-    revenue, sale, sale_totals, second_factor, session, settings, setup, shop, stock, time,
-    transfer, upgrade, user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
+    reopening, revenue, sale, sale_totals, second_factor, session, settings, setup, shop, stock,
+    time, transfer, upgrade, user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
 };
 
 operations! {
@@ -242,6 +242,8 @@ operations! {
     import_shipments(): Post "/v1/admin/imports/shipments", file::ShipmentFile
         => import::ImportBody;
     get_keyring(): Get "/v1/admin/keys" => keyring::KeyringBody;
+    #[since(KeyCopy)]
+    check_key_copy(): Post "/v1/admin/key-copy-checks", keyring::KeyCopyProof => keyring::KeyCopyBody;
     activate_key_version(version): Post "/v1/admin/keys/{version}/activations"
         => keyring::KeyringBody;
     retire_key_version(version): Post "/v1/admin/keys/{version}/retirements"
@@ -447,6 +449,11 @@ operations! {
     take_snapshot(): Post "/v1/cluster/snapshots" => membership::SnapshotBody;
     get_backup(): Get "/v1/cluster/backup" as "application/octet-stream";
     clear_restored_alarm(): Delete "/v1/cluster/alarms/restored";
+    #[since(BucketHistory)]
+    clear_refunds_alarm(): Delete "/v1/cluster/alarms/refunds_waiting";
+    get_reopening_plan(): Get "/v1/cluster/reopening-plan" => reopening::PlanBody;
+    #[since(Reopening: refund_unknown)]
+    reopen_shop(): Post "/v1/cluster/reopenings", reopening::NewReopening => reopening::ReopeningBody;
     set_up(): Post "/v1/auth/setup", setup::SetupRequest => user::UserBody;
     check_setup_token(): Post "/v1/auth/setup/checks", setup::SetupCheckRequest;
     #[since(TestClockReset)]
@@ -462,5 +469,6 @@ operations! {
     error_codes(): Get "/docs/errors" as "text/html";
     live(): Get "/livez" => health::HealthBody;
     ready(): Get "/readyz" => health::HealthBody;
+    alarm_free(): Get "/alarmz" => health::HealthBody;
     metrics(): Get "/metrics" as "text/plain";
 }

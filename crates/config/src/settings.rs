@@ -193,6 +193,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "backup.s3.region" => Trimmed(backups.s3.region);
     "backup.s3.key_id" => Trimmed(backups.s3.key_id);
     "backup.s3.secret_file" => Text(backups.s3.secret_file);
+    "backup.upload_log" => Flag(backups.upload_log);
     "backup.archive_dir" => Text(archive.dir);
     "backup.archive_every" => Span(archive.every, Duration::from_millis(100));
     "backup.archive_keep" => Span(archive.keep, Duration::from_secs(1));
@@ -507,7 +508,11 @@ impl Settings {
 
     /// Returns the `backup` settings, with the low-disk threshold as the space to keep free.
     pub fn backups(&self) -> BackupOptions {
-        BackupOptions { reserve: self.disk_low, ..self.backups.clone() }
+        BackupOptions {
+            reserve: self.disk_low,
+            log_keep: self.archive.keep,
+            ..self.backups.clone()
+        }
     }
 
     /// Returns `backup.dir` and `backup.archive_dir`, as far as they are set.

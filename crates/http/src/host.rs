@@ -118,6 +118,8 @@ pub struct ShopState {
     pub pay_within_seconds: i64,
     /// The settings that are shown with the profile.
     pub settings: Arc<SettingsExtra>,
+    /// Whether the shop is closed, because its data was restored or is out of date.
+    pub is_closed: bool,
 }
 
 /// What pages need of a node's configuration.

@@ -205,12 +205,7 @@ impl KeyLoader {
             }
         }
         let active = row.active().map(|version| version.number);
-        let opened = |kept: &KeyringEntry| {
-            let key = seal::unwrap(&self.keys, &kept.key)?;
-            let ClusterKey { purpose, number, .. } = kept.key;
-            Some(UnwrappedKey { purpose, number, state: kept.state, key })
-        };
-        let keys: Option<Vec<_>> = row.keys.iter().map(opened).collect();
+        let keys = unwrap_all(&self.keys, row);
         let fits = mismatch == KeyMismatch::default();
         if let (Some(active), Some(keys), true) = (active, keys, fits) {
             let retired = row.versions.iter().filter(|it| it.state == MasterState::Retired);
@@ -272,6 +267,16 @@ impl KeyLoader {
         }
         Ok(reply)
     }
+}
+
+/// Decrypts the cluster keys of the keyring `row`. Returns `None` if `keys` cannot open one of them.
+pub fn unwrap_all(keys: &Keys, row: &keyring::Keyring) -> Option<Vec<UnwrappedKey>> {
+    let opened = |kept: &KeyringEntry| {
+        let key = seal::unwrap(keys, &kept.key)?;
+        let ClusterKey { purpose, number, .. } = kept.key;
+        Some(UnwrappedKey { purpose, number, state: kept.state, key })
+    };
+    row.keys.iter().map(opened).collect()
 }
 
 /// Generates the next cluster key for `purpose`, wrapped by the active master key version. Returns

@@ -8,7 +8,7 @@ use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::keyring::Keyring;
-use firstcome_domain::restore::Restored;
+use firstcome_domain::restore::{self, Restored, StaleData};
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{
@@ -16,6 +16,8 @@ use firstcome_domain::{
 };
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
+
+use crate::backup::keeps_history;
 
 /// The application of every node of a shop.
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,8 +52,8 @@ impl Application for Shop {
         rows.adds_rows(command)
     }
 
-    /// Returns whether the command is needed to repair a cluster: a membership change, or a login,
-    /// session renewal or logout.
+    /// Returns whether the command is needed to repair a cluster: a membership change, a login, a
+    /// session renewal, a logout, or the report that the data is out of date.
     fn is_for_repair(&self, command: &Command) -> bool {
         matches!(
             command.action,
@@ -60,6 +62,7 @@ impl Application for Shop {
                 | Action::SessionRotate(_)
                 | Action::SessionClose(_)
                 | Action::LoginFail(_)
+                | Action::StaleDataReport(_)
         )
     }
 
@@ -88,7 +91,7 @@ impl Application for Shop {
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {
-        rows.next_due().is_some_and(|at| at <= now).then_some(TICK)
+        restore::next_timer(rows).is_some_and(|at| at <= now).then_some(TICK)
     }
 
     /// Returns a tick command if expired receipts, events, sessions or similar rows are due for
@@ -103,6 +106,14 @@ impl Application for Shop {
 
     fn restored_to(&self, rows: &ReadView) -> Option<Millis> {
         rows.get::<Restored>(()).map(|restored| restored.to)
+    }
+
+    fn checks_new_leaders(&self, rows: &ReadView) -> bool {
+        keeps_history(rows)
+    }
+
+    fn why_stale(&self, rows: &ReadView) -> Option<String> {
+        rows.get::<StaleData>(()).map(|stale| stale.reason.clone())
     }
 
     /// Returns the command that extends payment deadlines after a period without a quorum, in which

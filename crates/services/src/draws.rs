@@ -12,6 +12,7 @@ use firstcome_domain::draw::Randomness;
 use firstcome_domain::draw::command::DrawThrow;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::restore::Restored;
+use firstcome_domain::restore::lost_time::is_draw_held;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::{Action, Command, Millis, Outcome, SaleId, View as _};
 use firstcome_raft::Node;
@@ -22,6 +23,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 
 use crate::after_restore::runs_effects;
+use crate::backup::BucketGate;
 use crate::beacon::Beacon;
 
 /// How often the rows and the clock are read while a draw waits.
@@ -37,6 +39,7 @@ pub struct DrawWorker {
     node: Node,
     keyring: KeyLoader,
     beacon: Arc<Beacon>,
+    gate: Arc<BucketGate>,
 }
 
 impl std::fmt::Debug for DrawWorker {
@@ -59,7 +62,13 @@ impl DrawWorker {
     /// Creates the worker that supplies draws with randomness.
     pub fn new(node: Node, keys: &Keys, beacon: Arc<Beacon>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        Self { node, keyring, beacon }
+        Self { node, keyring, beacon, gate: Arc::default() }
+    }
+
+    /// Makes this worker wait at `gate` before it draws.
+    #[must_use]
+    pub fn behind(self, gate: Arc<BucketGate>) -> Self {
+        Self { gate, ..self }
     }
 
     /// Proposes the randomness for each draw that is due, while this node leads and no restore is
@@ -105,6 +114,10 @@ impl DrawWorker {
             Some((key, round)) => (Some(*round), self.beacon.signature(key, *round).await),
             None => (None, self.secret(draw.sale).await),
         };
+        // Once the bucket has the frozen list, a restored shop would draw the same winners.
+        while !self.gate.pass(&self.node, self.node.applied().revision).await {
+            sleep(PERIOD).await;
+        }
         let (sale, mut pause) = (draw.sale, RETRY_MIN);
         loop {
             let action = Action::DrawThrow(DrawThrow { sale, round, proof: proof.clone() });
@@ -130,10 +143,14 @@ impl DrawWorker {
 
 /// Returns the draws that still need their randomness, ordered by when it is due. Omits beacon
 /// draws of sales that are over, so closing a sale is the way out if the beacon is gone for good.
+/// Also omits draws that wait for staff after a restore.
 fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
     let of_line = |id: SaleId| {
         let sale = rows.get::<Sale>(rows.get::<Sale>(id)?.extra.parent.unwrap_or(id))?;
+        if is_draw_held(rows, &sale) && !sale.is_over(now) {
+            return None;
+        }
         let (due, beacon) = match &sale.extra.admission.draw.as_ref()?.randomness {
             Randomness::Local { .. } => (sale.opens_at, None),
             Randomness::Beacon(_) if sale.is_over(now) => return None,

@@ -36,6 +36,7 @@ pub mod outbound;
 pub mod payment;
 pub mod picture_sizes;
 mod reminders;
+pub mod reopening;
 pub mod sale_feed;
 mod start;
 pub mod webhook;

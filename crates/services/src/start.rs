@@ -8,7 +8,7 @@ use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 
 use crate::acme::{Authority, keep_certificates};
-use crate::alarm::{OutageMail, log_alarms, mail_alarms, report_repair};
+use crate::alarm::{DueAlarms, OutageMail, log_alarms, mail_alarms, report_repair};
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
 use crate::beacon::Beacon;
@@ -42,6 +42,8 @@ pub struct Services {
     pub beacon: Arc<Beacon>,
     /// The certificates of the API and of the peer protocol.
     pub certificates: Arc<Certificates>,
+    /// Knows whether an alarm has lasted long enough to be mailed.
+    pub due_alarms: Arc<DueAlarms>,
     /// The token issuers whose users are accepted as customers.
     pub issuers: Arc<Issuers>,
     /// Sends mail.
@@ -107,15 +109,17 @@ impl Services {
         let keyring = KeyLoader::new(node.clone(), keys);
         let outage = OutageMail::new(node.clone(), keyring, Arc::clone(&mailer), data_dir);
         workers.spawn("outage mail", outage.run());
-        let mail = MailWorker::new(node.clone(), keys, mailer);
+        let gate = || Arc::clone(backups.gate());
+        let mail = MailWorker::new(node.clone(), keys, mailer).behind(gate());
         workers.spawn("mail", async move { mail.run().await });
         let reconciler = Reconciler::new(node.clone(), Arc::clone(&payments));
         workers.spawn("reconciler", async move { reconciler.run().await });
-        let payments = PaymentWorker::new(node.clone(), keys, payments);
+        let payments = PaymentWorker::new(node.clone(), keys, payments).behind(gate());
         workers.spawn("payments", async move { payments.run().await });
-        let webhooks = WebhookWorker::new(node.clone(), keys, webhooks);
+        let webhooks = WebhookWorker::new(node.clone(), keys, webhooks).behind(gate());
         workers.spawn("webhooks", async move { webhooks.run().await });
-        workers.spawn("draws", DrawWorker::new(node.clone(), keys, self.beacon).run());
+        workers
+            .spawn("draws", DrawWorker::new(node.clone(), keys, self.beacon).behind(gate()).run());
         let rotation = KeyRotation::new(node.clone(), keys);
         workers.spawn("key rotation", async move { rotation.run().await });
         workers.spawn("order archive", archive_orders(node.clone()));
@@ -125,13 +129,14 @@ impl Services {
             .spawn("mailboxes", fill_mailboxes(node.clone(), KeyLoader::new(node.clone(), keys)));
         workers.spawn("picture sizes", make_picture_sizes(node.clone()));
         workers.spawn("alarms", log_alarms(node.clone()));
+        workers.spawn("due alarms", self.due_alarms.watch(node.clone()));
         workers.spawn("audit head", log_audit_head(node.clone()));
         let watched = node.clone();
         workers.spawn("sale feed", async move { sale_feed.run(&watched).await });
         let measured = node.clone();
         workers.spawn("load shedding", async move { shedder.run(&measured).await });
         let saved = node.clone();
-        workers.spawn("backups", async move { backups.run(&saved).await });
+        workers.spawn("backups", async move { Box::pin(backups.run(&saved)).await });
 
         if !issuers.is_empty() {
             let data_dir = data_dir.to_owned();

@@ -2,6 +2,7 @@
 
 pub mod fixture;
 pub mod memory;
+pub mod s3;
 pub mod samples;
 pub mod script;
 pub mod woocommerce;

@@ -38,6 +38,8 @@ mail-instructions-subject = Die Zahlungshinweise von { $shop } wurden geändert
 mail-instructions-body = Die Angaben für Überweisungen an { $shop } wurden geändert. Wenn das niemand aus Ihrem Team war, prüfen Sie sie und das Prüfprotokoll sofort.
 mail-use-password-subject = Melden Sie sich bei { $shop } mit Ihrem Passwort an
 mail-use-password-body = Jemand, vermutlich Sie, hat bei { $shop } einen Anmeldecode angefordert. Ihr Konto braucht mehr Schutz, als ein Code bietet. Bitte melden Sie sich mit Ihrem Passwort an.
+mail-order-lost-subject = { $shop } hat Ihre Zahlung erstattet
+mail-order-lost-body = Durch eine technische Störung ist bei { $shop } eine Ihrer letzten Bestellungen verloren gegangen, und wir können sie nicht ausführen. Das tut uns leid. Ihre Zahlung von { $amount } wurde auf das verwendete Zahlungsmittel erstattet. Die Gutschrift kann einige Tage dauern.
 mail-already-registered-subject = Sie haben schon ein Konto bei { $shop }
 mail-already-registered-body =
     Jemand, vermutlich Sie, wollte sich mit dieser E-Mail-Adresse bei { $shop } registrieren oder ein anderes Konto darauf umstellen. Sie hat schon ein Konto, daher wurde nichts geändert.

@@ -246,6 +246,8 @@ intent-withdraw = Ohne diesen Artikel anmelden
 intent-your-choice = Der gewählte Artikel
 
 layout-offline = Noch keine Antwort. Neuer Versuch …
+closed-title = Der Shop ist vorübergehend geschlossen
+closed-text = Wir prüfen nach einer technischen Störung unsere Daten. Bis wir wieder öffnen, nehmen wir keine Bestellungen an und versenden keine E-Mails. Eine unbezahlte Bestellung verfällt in dieser Zeit nicht.
 layout-skip-to-content = Zum Inhalt springen
 
 legal-label = Rechtliches

@@ -212,6 +212,8 @@ intent-your-choice = The item that you chose
 
 layout-console = Console
 layout-offline = No answer yet. Trying again…
+closed-title = The shop is closed for now
+closed-text = We are checking our records after a technical problem. Until we reopen, we take no orders and send no mail. If you have an unpaid order, it does not expire meanwhile.
 layout-skip-to-content = Skip to the content
 
 legal-label = Legal

@@ -209,6 +209,8 @@ intent-your-choice = 선택한 상품
 
 layout-console = 콘솔
 layout-offline = 응답이 없어 다시 시도하고 있습니다…
+closed-title = 상점이 잠시 문을 닫았습니다
+closed-text = 기술적인 문제가 있어 기록을 확인하고 있습니다. 다시 열 때까지 주문을 받지 않으며 메일도 보내지 않습니다. 결제하지 않은 주문은 그동안 만료되지 않습니다.
 layout-skip-to-content = 본문으로 건너뛰기
 
 legal-label = 약관 및 정책

@@ -7,6 +7,8 @@ use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
 use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::row::REVISIONS;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::keyring::Keyring;
+use firstcome_domain::keyring::copy::KeyCopy;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_domain::sale::row::{Sale, SalesByClosed};
@@ -69,7 +71,22 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         done: missing.is_empty(),
         missing,
     };
-    items.into_iter().chain(withdrawal(rows, &shop.profile)).map(item).collect()
+    items
+        .into_iter()
+        .chain(withdrawal(rows, &shop.profile))
+        .chain(key_copy(rows))
+        .map(item)
+        .collect()
+}
+
+/// Returns the name and findings of the checklist item for the master key, with a finding unless a copy
+/// with its active version was checked. Returns `None` if the cluster's feature level is too low.
+fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
+    let active = rows.get::<Keyring>(())?.active()?.number;
+    let advice = "Without the master key, no backup can be restored. Save a copy of its file away from \
+                  the hosts, and run `firstcome keys check COPY`.";
+    let missing = rows.get::<KeyCopy>(active).is_none().then(|| finding("key_copy", advice));
+    rows.level().has(Feature::KeyCopy).then(|| ("master_key", Vec::from_iter(missing)))
 }
 
 /// The members of the European Union.

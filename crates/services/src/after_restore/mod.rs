@@ -7,19 +7,20 @@ use firstcome_domain::acme::Acme;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
     AcmeReport, ApiKeyRevoke, CredentialsDrop, EffectsHold, NameChange, ProductSetStatus,
-    RestoreDeclare, RestoreSource, SalePause, SessionClose, WebhookUpdate,
+    RestoreDeclare, RestorePointSet, RestoreSource, SalePause, SessionClose, WebhookUpdate,
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
-use firstcome_domain::restore::{RestorePurpose, Restored};
+use firstcome_domain::restore::{self, RestorePoint, RestorePurpose, Restored, StaleData};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
 use firstcome_domain::shop_name::{ChangeKind, ShopNames};
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::webhook::Webhook;
 use firstcome_domain::{
-    Action, Actor, ApiKeyId, Command, Feature, ProductId, Role, SaleId, SessionId, View as _,
-    WebhookId,
+    Action, Actor, ApiKeyId, Command, Feature, Millis, ProductId, Revision, Role, SaleId,
+    SessionId, View as _, WebhookId,
 };
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -50,9 +51,23 @@ pub struct AfterRestore {
     /// The command that holds effects; `None` once it has been issued.
     hold: Option<EffectsHold>,
     purpose: RestorePurpose,
+    origin: Origin,
     /// The next sale to check; `None` when all are done.
     sales: Next,
     products: Next,
+}
+
+/// Where and when the data leaves its earlier history.
+#[derive(Clone, Copy, Debug)]
+pub struct Origin {
+    /// The incarnation that the data came from.
+    pub incarnation: u32,
+    /// The last revision of it that the data has.
+    pub revision: Revision,
+    /// The wall clock's time now.
+    pub now: Millis,
+    /// Whether the operator chose to give up the later changes.
+    pub gives_up_the_rest: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -74,10 +89,11 @@ impl Next {
 impl AfterRestore {
     /// Creates the generator of the commands that make a shop safe after a restore from `source`.
     /// Those commands keep the credentials of external services only if `purpose` is the real shop.
-    pub fn new(source: RestoreSource, purpose: RestorePurpose) -> Self {
+    pub fn new(source: RestoreSource, purpose: RestorePurpose, origin: Origin) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
             purpose,
+            origin,
             sales: Next::default(),
             products: Next::default(),
         }
@@ -90,6 +106,7 @@ impl AfterRestore {
         if let Some(hold) = self.hold.take() {
             return [by_staff(Action::EffectsHold(hold))]
                 .into_iter()
+                .chain(self.point(rows))
                 .chain(self.disconnect(rows))
                 .collect();
         }
@@ -139,6 +156,23 @@ impl AfterRestore {
         Vec::new()
     }
 
+    /// Returns the command that records the restored point, or `None` below feature level 6.
+    fn point(&self, rows: &ReadView) -> Option<Command> {
+        let Origin { incarnation, revision, now, gives_up_the_rest } = self.origin;
+        let ahead_ms = rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms);
+        let lost_until = now.plus(ahead_ms).max(rows.applied().now);
+        // What a shop logged after it was set back is no part of the history in its bucket.
+        let shared_until = rows.get::<StaleData>(()).and_then(|it| it.shared_until);
+        let point = RestorePoint {
+            base: Some((incarnation, shared_until.map_or(revision, |it| it.min(revision)))),
+            lost_until,
+            given_up_until: gives_up_the_rest.then_some(lost_until),
+            is_rehearsal: self.purpose == RestorePurpose::Rehearsal,
+        };
+        let command = Command::by_node(Action::RestorePointSet(RestorePointSet(point)));
+        rows.level().has(Feature::Reopening).then_some(command)
+    }
+
     /// Returns the commands that drop the old invitations and ACME account, and record the
     /// restore's purpose. Unless this is the real shop, they also drop the stored credentials of
     /// external services. For a rehearsal, they also stop certificate orders and disable webhooks.
@@ -170,14 +204,14 @@ impl AfterRestore {
 }
 
 /// Returns whether this node should send mail, deliver webhooks and move money now: it is the
-/// leader, and the shop is not on hold after a restore.
+/// leader, it is not still comparing itself with the bucket, and the shop is not closed.
 pub(crate) fn runs_effects(node: &Node) -> bool {
-    node.is_leader() && !is_on_hold(node)
+    node.is_leader() && !node.awaits_clearance() && !is_on_hold(node)
 }
 
 /// Returns whether the shop is closed, because it was restored or its data is out of date.
 pub(crate) fn is_on_hold(node: &Node) -> bool {
-    node.is_stale() || is_restored(node)
+    node.is_stale() || node.read(|rows| restore::is_on_hold(rows)).unwrap_or(true)
 }
 
 /// Whether the shop was restored, and no operator has opened it yet. Also true if the state cannot

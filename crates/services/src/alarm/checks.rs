@@ -15,8 +15,9 @@ use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
 use firstcome_storage::query::ReadView;
 
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
-use crate::backup::{BACKUP_DAMAGED, BACKUP_FAILED};
+use crate::backup::{BACKUP_DAMAGED, BACKUP_FAILED, BUCKET_FAILING};
 use crate::names::NAME_UNREACHABLE;
+use crate::payment::REFUNDS_WAITING;
 use crate::reminders::REMINDERS_LATE;
 use crate::{acme, draws, mail, names, payment, webhook};
 
@@ -80,7 +81,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: STALE_DATA,
         test: Test::Condition(STALE_DATA),
-        remedy: "Restore the newest backup, or give up what is missing with `firstcome recover`",
+        remedy: "Unless the shop already runs elsewhere, restore it from the bucket or the newest backup, or give up what is missing with `firstcome recover`",
         page: "/manual/runbook/stale-data",
         mail_after: AT_ONCE,
     },
@@ -137,7 +138,7 @@ pub(super) const CHECKS: &[Check] = &[
             let to = rfc3339::format(cluster.restored_to?);
             Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
         }),
-        remedy: "Reconcile, then open the shop with `firstcome alarm clear restored`",
+        remedy: "Reconcile and open the shop with `firstcome reopen`",
         page: "/manual/runbook/reopen",
         mail_after: AT_ONCE,
     },
@@ -232,6 +233,13 @@ pub(super) const CHECKS: &[Check] = &[
         remedy: "Top up the balance at the provider; the refunds then leave",
         page: "/manual/sell/payments",
         mail_after: AT_ONCE,
+    },
+    Check {
+        name: REFUNDS_WAITING,
+        test: Test::Condition(REFUNDS_WAITING),
+        remedy: "Repair the bucket. If you are sure that the shop was not restored elsewhere, run `firstcome alarm clear refunds_waiting`",
+        page: "/manual/runbook/backups-fail",
+        mail_after: CATCH_UP_TIME,
     },
     Check {
         name: REMINDERS_LATE,
@@ -359,6 +367,13 @@ pub(super) const CHECKS: &[Check] = &[
             stale_backups(cluster, now).filter(|_| backup_failure(cluster).is_none())
         }),
         remedy: "Check that the nodes run, and look for \"backup\" in their logs",
+        page: "/manual/runbook/backups-fail",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: BUCKET_FAILING,
+        test: Test::Condition(BUCKET_FAILING),
+        remedy: "Repair the bucket or its key; the upload then catches up by itself",
         page: "/manual/runbook/backups-fail",
         mail_after: RESTART_TIME,
     },

@@ -4,11 +4,13 @@
 //! cause is gone.
 //!
 //! - `checks`, `network`: the tests that raise them
+//! - `due`: whether one has lasted long enough to be mailed, for `/alarmz`
 //! - `notifier`: the leader has them mailed through the outbox
 //! - `outage`: a node mails by itself when the outbox cannot work
 //! - `repair`: a node that has repaired itself has that mailed
 
 mod checks;
+mod due;
 mod network;
 mod notifier;
 mod outage;
@@ -26,6 +28,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
 use self::checks::{CHECKS, Check, RowsTest, Test};
+pub use self::due::DueAlarms;
 pub(crate) use self::notifier::mail_alarms;
 pub(crate) use self::outage::OutageMail;
 pub(crate) use self::repair::report_repair;

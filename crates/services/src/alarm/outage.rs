@@ -79,14 +79,13 @@ impl OutageMail {
         }
     }
 
-    /// Returns whether this node cannot write to the outbox because it is a clone, has outdated
-    /// data, or leads while its state hash is disputed. An ordinary restart causes none of these.
+    /// Returns whether this node cannot write to the outbox because it is a clone, or leads while its
+    /// data is outdated or its state hash is disputed. An ordinary restart causes none of these.
     fn is_outbox_stopped(&self, cluster: &ClusterStatus) -> bool {
         cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
             let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);
             own.conditions.contains_key(CLONED)
-                || self.node.is_stale()
-                || (is_disputed && self.node.is_leader())
+                || ((is_disputed || self.node.is_stale()) && self.node.is_leader())
         })
     }
 

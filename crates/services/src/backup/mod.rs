@@ -1,35 +1,61 @@
 //! Backups on a schedule: to `backup.dir` or `backup.s3`, and to the bucket of the cluster's connection.
+//! From feature level 6 on, that bucket also holds the log, and says which history is current.
 //!
-//! Each follower makes its own, so that they go on when one node is gone. The leader has purchases to
-//! decide and leaves backups to the others, unless it is alone.
+//! Each follower makes its own backups, so that they go on when one node is gone. The leader has purchases
+//! to decide and leaves backups to the others, unless it is alone or its log in the bucket needs one.
 //!
 //! - `schedule`: the loop that serves one destination; `store`: what it does there
-//! - `directory`, `bucket`: the two kinds of destination
+//! - `directory`, `bucket`: the two kinds of destination; `shared`: the bucket of the connection
 //! - `name`: the names of backups; `retention`: which of them are kept
+//! - `shop_files`: the names in a shared bucket; `survey`: how a node compares itself with them
+//! - `uploader`: the leader's rounds; `gate`: how calls wait for them; `log_retention`: what expires
 
 mod bucket;
 mod directory;
+mod gate;
+mod log_retention;
 mod name;
 mod retention;
 mod schedule;
+mod shared;
+mod shop_files;
 mod store;
+mod survey;
+mod uploader;
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use firstcome_raft::Node;
+use firstcome_raft::{ArchiveOptions, Node};
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
 
-pub use self::bucket::BucketOptions;
-pub(crate) use self::bucket::{Bucket, BucketLogin};
+pub use self::bucket::{Bucket, BucketLogin, BucketOptions};
 use self::directory::Directory;
+pub use self::gate::BucketGate;
+pub(crate) use self::gate::keeps_history;
+pub use self::name::BackupId;
 use self::schedule::{Progress, Schedule};
+pub(crate) use self::shared::SharedBucket;
+pub(crate) use self::shop_files::reach;
+pub use self::shop_files::{Claim, Contents, ListedBackup, ShopFiles};
+pub(crate) use self::store::NewBackup;
 use self::store::Store;
+use crate::after_restore::is_on_hold;
 use crate::outbound::check::TestFailure;
+
+/// How often a node checks whether the shop has closed or reopened.
+const HOLD_PERIOD: Duration = Duration::from_secs(1);
+/// How long `doctor` waits to learn whether the bucket's key may read.
+const PROBE_TIME: Duration = Duration::from_secs(2);
+
+/// The condition of a leader whose rounds with the bucket fail, or are too slow.
+pub(crate) const BUCKET_FAILING: &str = "bucket_failing";
 
 /// The condition of a node whose latest attempt at a backup has failed.
 pub(crate) const BACKUP_FAILED: &str = "backup_failed";
@@ -55,6 +81,10 @@ pub struct BackupOptions {
     pub retention: Duration,
     /// Bytes that a backup leaves free on its disk, which may be that of the node.
     pub reserve: u64,
+    /// Whether the leader uploads the log to the bucket of the cluster's connection.
+    pub upload_log: bool,
+    /// How long the log is kept there.
+    pub log_keep: Duration,
 }
 
 impl Default for BackupOptions {
@@ -66,60 +96,96 @@ impl Default for BackupOptions {
             keep: 48,
             retention: Duration::ZERO,
             reserve: 0,
+            upload_log: true,
+            log_keep: ArchiveOptions::default().keep,
         }
     }
 }
 
-/// Makes the backups of one node.
+/// Makes the backups of one node, and keeps the history in the bucket while it leads.
 #[derive(Debug, Default)]
 pub struct Backups {
     options: BackupOptions,
     /// The destination that the settings name.
-    configured: Option<Arc<Store>>,
+    configured: Option<Store>,
     /// The bucket of the cluster's connection, unless the settings name a bucket.
-    connected: watch::Sender<Option<Arc<Store>>>,
+    connected: watch::Sender<Option<Arc<SharedBucket>>>,
     /// The progress of `configured` and of `connected`; `None` while a destination is unused.
     progress: Mutex<[Option<Progress>; 2]>,
+    gate: Arc<BucketGate>,
+    /// The revision of which the shared bucket needs a backup at once, if any.
+    wanted_revision: Mutex<Option<u64>>,
+    /// When this node last kept the history as the leader.
+    led_at: Mutex<Option<Instant>>,
+    /// Whether this process has compared its data with the bucket, and found it current.
+    has_compared: AtomicBool,
 }
 
 impl Backups {
     /// Sets up backups, which start with [`Backups::run`]. The error names the setting to correct.
     pub fn new(options: BackupOptions) -> Result<Self, String> {
-        let store = match (options.dir.as_str(), Bucket::new(&options.s3)?) {
-            ("", bucket) => bucket.map(|bucket| Store::Bucket(Box::new(bucket))),
+        let configured = match (options.dir.as_str(), Bucket::new(&options.s3)?) {
+            ("", bucket) => bucket.map(|bucket| Store::Bucket(Arc::new(bucket))),
             (dir, None) => Some(Store::Directory(Directory::new(dir, options.reserve))),
             (_, Some(_)) => return Err("backup.dir: set either this or backup.s3, not both".into()),
         };
-        Ok(Self { options, configured: store.map(Arc::new), ..Self::default() })
+        let gate = Arc::new(BucketGate::new(!matches!(configured, Some(Store::Bucket(_)))));
+        Ok(Self { options, configured, gate, ..Self::default() })
+    }
+
+    /// Returns the gate at which calls to the outside world wait for the bucket.
+    pub const fn gate(&self) -> &Arc<BucketGate> {
+        &self.gate
     }
 
     /// Makes scheduled backups, and deletes those that the settings no longer keep. It serves both
-    /// the destination in this node's settings and the bucket that is stored in the cluster. Never
-    /// returns.
+    /// the destination in this node's settings and the bucket that is stored in the cluster. A closed
+    /// shop leaves that bucket alone. Never returns.
     pub async fn run(&self, node: &Node) {
-        let configured = self.run_schedule(node, 0, self.configured.clone());
+        let unwanted = Mutex::default();
+        let configured = self.run_schedule(node, 0, self.configured.clone(), &unwanted);
         let connected = async {
-            let mut stores = self.connected.subscribe();
+            let mut buckets = self.connected.subscribe();
             loop {
-                let store = stores.borrow_and_update().clone();
+                let is_closed = is_on_hold(node);
+                let bucket = buckets.borrow_and_update().clone().filter(|_| !is_closed);
+                let closed_or_reopened = async {
+                    while is_on_hold(node) == is_closed {
+                        sleep(HOLD_PERIOD).await;
+                    }
+                };
                 tokio::select! {
-                    () = self.run_schedule(node, 1, store) => {}
-                    _ = stores.changed() => {}
+                    biased;
+                    () = closed_or_reopened => {}
+                    _ = buckets.changed() => {}
+                    () = self.run_schedule(node, 1, bucket.map(Store::Shared), &self.wanted_revision) => {}
                 }
             }
         };
-        tokio::join!(configured, connected);
+        tokio::join!(configured, connected, self.keep_history(node));
     }
 
     /// Makes scheduled backups in `store`, deletes old ones, and publishes the progress under the
     /// destination index `slot`. Without a store, only clears that progress. Never returns.
-    async fn run_schedule(&self, node: &Node, slot: usize, store: Option<Arc<Store>>) {
+    async fn run_schedule(
+        &self,
+        node: &Node,
+        slot: usize,
+        store: Option<Store>,
+        wanted_revision: &Mutex<Option<u64>>,
+    ) {
         let report = |progress| self.report(node, slot, progress);
         report(None);
         let Some(store) = store else { return std::future::pending().await };
-        Schedule { node, store: &store, options: &self.options }
+        Schedule { node, store: &store, options: &self.options, wanted_revision }
             .run(|it| report(Some(it.clone())))
             .await;
+    }
+
+    /// Has this node upload a backup that reaches at least `revision`.
+    fn want_backup(&self, revision: u64) {
+        let mut wanted = self.wanted_revision.lock();
+        *wanted = (*wanted).max(Some(revision));
     }
 
     /// Sets or clears the progress of the backup destination with index `slot`, and updates the
@@ -142,29 +208,41 @@ impl Backups {
 
     /// Sets or clears the backup bucket of the cluster's connection. The bucket is ignored if this
     /// node's settings name their own.
-    pub(crate) fn connect(&self, bucket: Option<Bucket>) {
-        let store = bucket.filter(|_| !self.is_bucket_configured());
-        self.connected.send_replace(store.map(|it| Arc::new(Store::Bucket(Box::new(it)))));
+    pub(crate) fn connect(&self, bucket: Option<SharedBucket>) {
+        self.connected.send_replace(bucket.filter(|_| !self.is_bucket_configured()).map(Arc::new));
     }
 
     /// Returns whether the settings name a bucket, which wins over the cluster's connection.
-    pub(crate) fn is_bucket_configured(&self) -> bool {
-        matches!(self.configured.as_deref(), Some(Store::Bucket(_)))
+    pub(crate) const fn is_bucket_configured(&self) -> bool {
+        matches!(self.configured, Some(Store::Bucket(_)))
     }
 
-    /// Returns the store of the bucket that this node uses, and its index in `progress`. A bucket
-    /// in the node's settings wins over the cluster's connection. Returns `None` if there is
-    /// neither.
-    fn bucket(&self) -> Option<(Arc<Store>, usize)> {
-        if self.is_bucket_configured() {
-            return self.configured.clone().zip(Some(0));
+    /// Returns the bucket of the cluster's connection, if this node uses it.
+    pub(crate) fn shared(&self) -> Option<Arc<SharedBucket>> {
+        self.connected.borrow().clone()
+    }
+
+    /// Returns the bucket that this node uses, and its index in `progress`. A bucket in the node's
+    /// settings wins over the cluster's connection. Returns `None` if there is neither.
+    fn bucket(&self) -> Option<(Bucket, usize)> {
+        match &self.configured {
+            Some(Store::Bucket(bucket)) => Some((Bucket::clone(bucket), 0)),
+            _ => self.shared().map(|shared| (shared.bucket.clone(), 1)),
         }
-        self.connected.borrow().clone().zip(Some(1))
     }
 
     /// Returns the address of the backup bucket that this node uses, or `None` if it has none.
     pub(crate) fn bucket_summary(&self) -> Option<String> {
-        self.bucket().map(|(store, _)| store.to_string())
+        self.bucket().map(|(bucket, _)| format!("{bucket:?}"))
+    }
+
+    /// Recommends the permission to read if the key of the cluster's bucket lacks it.
+    pub async fn advice(&self, node: &Node) -> Option<String> {
+        let bucket = self.shared()?.impatient();
+        let may_read = timeout(PROBE_TIME, bucket.files(node).may_read()).await.ok()?.ok()??;
+        let advice = "The bucket's key may not read, so backups there are not verified, and a restore \
+                      needs another key. Give it the permission s3:GetObject.";
+        (!may_read).then(|| advice.to_owned())
     }
 
     /// Returns the error of this node's latest backup to its bucket, if that backup failed or is
@@ -177,9 +255,7 @@ impl Backups {
     /// Tests this node's backup bucket by uploading, listing and deleting a small file. Returns
     /// `None` if the node has no bucket.
     pub(crate) async fn test_bucket(&self) -> Option<Result<(), TestFailure>> {
-        let (store, _) = self.bucket()?;
-        let Store::Bucket(bucket) = &*store else { return None };
-        Some(bucket.test().await)
+        Some(self.bucket()?.0.test().await)
     }
 
     /// Returns whether backups go only to a local disk, with `backup.retention` set, as `init` and
@@ -204,4 +280,8 @@ async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
+}
+
+fn millis(span: Duration) -> i64 {
+    i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }

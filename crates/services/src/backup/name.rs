@@ -11,9 +11,11 @@ use firstcome_domain::Millis;
 
 /// One backup of a node. Sorts oldest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct BackupId {
-    pub(super) incarnation: u32,
-    pub(super) time: Millis,
+pub struct BackupId {
+    /// The history that it belongs to.
+    pub incarnation: u32,
+    /// The log time at which it was made.
+    pub time: Millis,
 }
 
 impl BackupId {
@@ -36,6 +38,11 @@ impl BackupId {
         let time = rfc3339::parse(&format!("{day}T{}Z", clock.replace('-', ":")))?;
         let id = Self { incarnation: incarnation.parse().ok()?, time };
         (id.name(node) == name).then_some(id)
+    }
+
+    /// Parses the file name of any node's backup. A node's name may have dots.
+    pub(super) fn parse_any(name: &str) -> Option<Self> {
+        name.match_indices('.').find_map(|(end, _)| Self::parse(&name[..end], name))
     }
 }
 

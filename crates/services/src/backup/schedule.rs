@@ -7,12 +7,13 @@ use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{Millis, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::Error;
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
-use super::BackupOptions;
 use super::name::{BackupId, newest_age};
 use super::retention::{self, Policy};
 use super::store::Store;
+use super::{BackupOptions, millis};
 use crate::after_restore::is_on_hold;
 
 /// The pause between two checks for a due backup.
@@ -20,6 +21,9 @@ const PERIOD: Duration = Duration::from_secs(1);
 
 /// How long a node that starts waits for the list of its earlier backups, before it makes a new one.
 const FIRST_LIST_TIME: Duration = Duration::from_secs(10);
+
+/// The longest pause after a failure, while the log in the bucket is useless without a new backup.
+const WANTED_RETRY_TIME: Duration = Duration::from_secs(20);
 
 /// How the backups of one destination are doing.
 #[derive(Clone, Debug)]
@@ -42,6 +46,8 @@ pub(super) struct Schedule<'a> {
     pub(super) node: &'a Node,
     pub(super) store: &'a Store,
     pub(super) options: &'a BackupOptions,
+    /// The revision of which the destination needs a backup at once, if any. Saving one clears it.
+    pub(super) wanted_revision: &'a Mutex<Option<u64>>,
 }
 
 impl Schedule<'_> {
@@ -50,14 +56,15 @@ impl Schedule<'_> {
     /// of `backup.every`. A node that cannot sell does not save the same state twice. Passes the
     /// current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
-        let Self { node, store, options } = *self;
+        let Self { node, store, options, wanted_revision } = *self;
         // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
         report(&self.progress(None, false));
         let known = timeout(FIRST_LIST_TIME, store.list(node)).await;
         let known = known.ok().and_then(Result::ok).unwrap_or_default();
+        let known: Vec<_> = known.into_keys().collect();
         let age = newest_age(&known, node.incarnation(), node.log_time());
         let mut progress = self.progress(age, self.is_remote().await);
-        let (mut retry_at, mut prune_at) = (Instant::now(), Instant::now());
+        let (mut failed_at, mut prune_at) = (None::<Instant>, Instant::now());
         let (mut saved_time, mut saved_gaps) = (None, 0);
         loop {
             report(&progress);
@@ -66,11 +73,18 @@ impl Schedule<'_> {
             // A node that has lost its files may hold the last copy, and after a gap in the log archive
             // no earlier backup leads to the present. Neither waits for its turn.
             let gaps = node.archive_gaps();
-            let is_due = self.is_due(&progress) || node.has_withdrawn() || gaps > saved_gaps;
-            if !is_saved && is_due && Instant::now() >= retry_at && self.may_back_up().await {
+            let is_wanted = wanted_revision.lock().is_some();
+            let is_due =
+                self.is_due(&progress) || node.has_withdrawn() || gaps > saved_gaps || is_wanted;
+            // A failed backup is not retried at once, because each attempt reads the whole state.
+            let pause = options.every / 10;
+            let pause = if is_wanted { pause.min(WANTED_RETRY_TIME) } else { pause };
+            let is_pausing = failed_at.is_some_and(|at| at.elapsed() < pause);
+            if !is_saved && is_due && !is_pausing && self.may_back_up(is_wanted).await {
                 self.make_room(true).await;
                 match self.save(&progress, &report).await {
-                    Ok(saved) => {
+                    Ok((saved, revision)) => {
+                        wanted_revision.lock().take_if(|wanted| *wanted <= revision);
                         (saved_time, saved_gaps) = (Some(saved.time), gaps);
                         tracing::info!("a backup is in {store}: {}", saved.name(node.name()));
                         progress = self.progress(Some(Duration::ZERO), self.is_remote().await);
@@ -89,8 +103,7 @@ impl Schedule<'_> {
                         progress.failure =
                             Some(format!("cannot make a backup in {store}: {error}"));
                         report(&progress);
-                        // Waits before retrying, because each attempt reads the whole state.
-                        retry_at = Instant::now() + options.every / 10;
+                        failed_at = Some(Instant::now());
                     }
                 }
             }
@@ -104,10 +117,14 @@ impl Schedule<'_> {
         }
     }
 
-    /// Saves a backup, and returns its id. A destination that hangs gives no error for a long time,
-    /// so a failure is passed to `report` if the attempt is still running after half of
+    /// Saves a backup, and returns its id and revision. A destination that hangs gives no error for a
+    /// long time, so a failure is passed to `report` if the attempt is still running after half of
     /// `backup.every`. The attempt is not canceled, and may still succeed.
-    async fn save(&self, progress: &Progress, report: impl Fn(&Progress)) -> io::Result<BackupId> {
+    async fn save(
+        &self,
+        progress: &Progress,
+        report: impl Fn(&Progress),
+    ) -> io::Result<(BackupId, u64)> {
         let mut saving = std::pin::pin!(self.store.save(self.node));
         if let Ok(result) = timeout(self.options.every / 2, &mut saving).await {
             return result;
@@ -145,15 +162,15 @@ impl Schedule<'_> {
     }
 
     /// Returns whether this node may make a backup now, and waits for it to catch up if necessary.
-    /// A leader with followers may not. Nor may a suspected clone, or a member that has no current
-    /// data or cannot catch up, because its backup would count as fresh and displace a good one.
-    /// Without a leader, catching up is not required.
-    async fn may_back_up(&self) -> bool {
+    /// A leader with followers may not, unless the backup `is_wanted` at once. Nor may a suspected
+    /// clone, or a member that has no current data or cannot catch up, because its backup would count
+    /// as fresh and displace a good one. Without a leader, catching up is not required.
+    async fn may_back_up(&self, is_wanted: bool) -> bool {
         let node = self.node;
         let leads_others =
             node.is_leader() && node.cluster(true).await.is_ok_and(|it| it.members.len() > 1);
         let has_rows = || matches!(node.read(|rows| rows.get::<Keyring>(())), Ok(Some(_)));
-        !leads_others
+        (is_wanted || !leads_others)
             && !node.may_be_clone()
             && !node.is_stale()
             && (node.leader_name().is_none() || node.linearize().await.is_ok())
@@ -163,7 +180,7 @@ impl Schedule<'_> {
     async fn is_remote(&self) -> bool {
         match self.store {
             Store::Directory(directory) => directory.is_remote().await,
-            Store::Bucket(_) => true,
+            Store::Bucket(_) | Store::Shared(_) => true,
         }
     }
 
@@ -196,20 +213,21 @@ impl Schedule<'_> {
     /// Deletes this node's backups that the retention policy does not keep. If a backup was just
     /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> io::Result<()> {
-        let Self { node, store, options } = *self;
-        let own = store.list(node).await?;
+        let Self { node, store, options, .. } = *self;
+        let names = store.list(node).await?;
+        let own: Vec<_> = names.keys().copied().collect();
         let Some(newest) = saved.or_else(|| self.newest(&own)) else { return Ok(()) };
         let expired_before = (!options.retention.is_zero())
             .then(|| node.log_time().plus(-millis(options.retention)));
         for id in retention::surplus(own, newest, Policy { keep: options.keep, expired_before }) {
-            store.remove(&id.name(node.name())).await?;
+            store.remove(&names[&id]).await?;
         }
         // Only a node that has just made a backup can be sure that those of former members are not the newest.
         let Some(limit) = expired_before.filter(|_| saved.is_some()) else { return Ok(()) };
         let members = node.cluster(true).await.map_err(io::Error::other)?.members;
         let members: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
-        for name in store.names(node, "n").await? {
-            if retention::is_left_behind(&name, &members, (newest.incarnation, limit)) {
+        for (name, short_name) in store.names(node, "n").await? {
+            if retention::is_left_behind(&short_name, &members, (newest.incarnation, limit)) {
                 store.remove(&name).await?;
             }
         }
@@ -235,10 +253,10 @@ impl Schedule<'_> {
             return;
         }
         let name = self.node.name();
-        let mut own = self.store.list(self.node).await.unwrap_or_default();
+        let own: Vec<_> =
+            self.store.list(self.node).await.unwrap_or_default().into_keys().collect();
         let Some(newest) = self.newest(&own) else { return };
         let wanted = if is_for_backup { directory.size_of(&newest.name(name)).await } else { 0 };
-        own.sort();
         for oldest in own.into_iter().take_while(|it| *it < newest) {
             if !directory.is_short_of(wanted).await
                 || directory.remove(&oldest.name(name)).await.is_err()
@@ -248,8 +266,4 @@ impl Schedule<'_> {
             tracing::warn!("the disk is short of space, so {} was deleted", oldest.name(name));
         }
     }
-}
-
-fn millis(span: Duration) -> i64 {
-    i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }

@@ -1,5 +1,7 @@
 //! A destination of backups: a directory or a bucket.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::{fmt, io, iter};
 
 use firstcome_raft::Node;
@@ -8,53 +10,85 @@ use super::Chunks;
 use super::bucket::Bucket;
 use super::directory::Directory;
 use super::name::BackupId;
+use super::shared::SharedBucket;
 
 /// Where backups are kept.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Store {
     Directory(Directory),
-    Bucket(Box<Bucket>),
+    /// The bucket in this node's settings.
+    Bucket(Arc<Bucket>),
+    /// The bucket of the cluster's connection.
+    Shared(Arc<SharedBucket>),
 }
 
-impl Store {
-    /// Writes a backup of the node atomically, and returns its id. If the node cannot sell, the id
-    /// carries the time of its last applied entry instead of the current time. A directory refuses
-    /// a backup that would use up its reserve of free space.
-    pub(super) async fn save(&self, node: &Node) -> io::Result<BackupId> {
+/// A backup that is yet to be written.
+pub(crate) struct NewBackup {
+    pub(super) id: BackupId,
+    pub(super) revision: u64,
+    pub(super) chunks: Chunks,
+}
+
+impl NewBackup {
+    /// Opens a backup of the node. If the node cannot sell, the id carries the time of its last
+    /// applied entry instead of the current time.
+    pub(crate) async fn of(node: &Node) -> io::Result<Self> {
         let mut backup = node.backup().await.map_err(io::Error::other)?;
+        let revision = backup.revision();
         let next = move || backup.next_part().map_err(io::Error::other).transpose();
-        let chunks: Chunks = Box::new(iter::from_fn(next));
         // A node that is cut off may lack what the others have sold since. Its backup is named after its
         // last entry, so that nobody takes it for the newest.
         let time = if node.can_sell() { node.log_time() } else { node.applied().now };
         let id = BackupId { incarnation: node.incarnation(), time };
-        let name = id.name(node.name());
-        match self {
-            Self::Directory(directory) => directory.put(node.name(), &name, chunks).await?,
-            Self::Bucket(bucket) => bucket.put(&name, chunks).await?,
+        Ok(Self { id, revision, chunks: Box::new(iter::from_fn(next)) })
+    }
+}
+
+impl Store {
+    /// Writes a backup of the node atomically, and returns its id and its revision. A directory
+    /// refuses a backup that would use up its reserve of free space.
+    pub(super) async fn save(&self, node: &Node) -> io::Result<(BackupId, u64)> {
+        if let Self::Shared(bucket) = self {
+            bucket.require_current(node).await?;
         }
-        Ok(id)
+        let backup = NewBackup::of(node).await?;
+        let (saved, name) = ((backup.id, backup.revision), backup.id.name(node.name()));
+        match self {
+            Self::Directory(directory) => directory.put(node.name(), &name, backup.chunks).await?,
+            Self::Bucket(bucket) => bucket.put(&name, backup.chunks).await?,
+            Self::Shared(bucket) => bucket.put(node, backup).await?,
+        }
+        Ok(saved)
     }
 
-    /// Lists the file names in the backup store. A bucket returns only those that begin with
-    /// `prefix`, while a directory ignores `prefix`, and leaves out other clusters than that of `node`.
-    pub(super) async fn names(&self, node: &Node, prefix: &str) -> io::Result<Vec<String>> {
-        match self {
-            Self::Directory(directory) => directory.list(node.cluster_uuid()).await,
-            Self::Bucket(bucket) => bucket.list(prefix).await,
-        }
+    /// Lists the backups that the shop of `node` may delete, each with its whole name and with the
+    /// short name that a directory would give it. Those whose short name does not begin with `prefix`
+    /// may be left out.
+    pub(super) async fn names(
+        &self,
+        node: &Node,
+        prefix: &str,
+    ) -> io::Result<Vec<(String, String)>> {
+        let names = match self {
+            Self::Directory(directory) => directory.list(node.cluster_uuid()).await?,
+            Self::Bucket(bucket) => bucket.list(prefix).await?,
+            Self::Shared(bucket) => return bucket.names(node, prefix).await,
+        };
+        Ok(names.into_iter().map(|name| (name.clone(), name)).collect())
     }
 
-    /// Returns a node's backups, of all incarnations.
-    pub(super) async fn list(&self, node: &Node) -> io::Result<Vec<BackupId>> {
-        let names = self.names(node, node.name()).await?;
-        Ok(names.iter().filter_map(|name| BackupId::parse(node.name(), name)).collect())
+    /// Returns a node's backups of all incarnations, with their whole names.
+    pub(super) async fn list(&self, node: &Node) -> io::Result<BTreeMap<BackupId, String>> {
+        let own =
+            |(name, short): (String, String)| Some((BackupId::parse(node.name(), &short)?, name));
+        Ok(self.names(node, node.name()).await?.into_iter().filter_map(own).collect())
     }
 
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {
         match self {
             Self::Directory(directory) => directory.remove(name).await,
             Self::Bucket(bucket) => bucket.remove(name).await,
+            Self::Shared(shared) => shared.bucket.remove(name).await,
         }
     }
 }
@@ -64,6 +98,7 @@ impl fmt::Display for Store {
         match self {
             Self::Directory(directory) => write!(f, "{}", directory.path.display()),
             Self::Bucket(bucket) => write!(f, "{bucket:?}"),
+            Self::Shared(bucket) => write!(f, "{bucket:?}"),
         }
     }
 }

@@ -5,16 +5,18 @@ use firstcome_api_types::connection::ConnectionChange;
 use firstcome_domain::command::{ConnectionRemove, ConnectionSet};
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::effect::row::AdminNotice;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Millis, PaymentId, UserId, View as _};
+use firstcome_domain::restore::RestorePoint;
+use firstcome_domain::{Feature, Millis, PaymentId, UserId, View as _};
 use firstcome_input::secret;
 use firstcome_raft::Failure;
 use firstcome_secrets::seal::{SealError, seal_credentials};
 use zeroize::Zeroizing;
 
 use super::Connections;
-use crate::backup::BucketLogin;
+use crate::backup::{BucketLogin, Contents};
 use crate::mail::RelayLogin;
 use crate::outbound::check::{Invalid, TestFailure};
 use crate::payment::connection::{ProviderKeys, find_orders, is_open, is_refundable, reference};
@@ -40,6 +42,17 @@ pub enum ChangeError {
     Seal(SealError),
 }
 
+/// A change that has passed its test.
+#[derive(Debug)]
+pub struct Prepared {
+    /// Stores the new settings.
+    pub command: ConnectionSet,
+    /// With `new_account`, the number of refundable payments that the new keys cannot reach.
+    pub left_behind: Option<usize>,
+    /// What the operator should know about the service.
+    pub warnings: Vec<String>,
+}
+
 impl From<Invalid> for ChangeError {
     fn from(invalid: Invalid) -> Self {
         Self::Invalid(invalid)
@@ -56,14 +69,14 @@ impl Connections {
     /// Merges a change into a service's stored settings, tests them against that service, and
     /// returns the command that stores them encrypted. Fails if a field is invalid or the test
     /// fails. Payment keys that cannot find the newest payment are refused unless the change sets
-    /// `new_account`; with it, the number of refundable payments that the new keys cannot reach is
-    /// returned too. For SMTP, also mails the admins through the old relay.
+    /// `new_account`. For SMTP, also mails the admins through the old relay.
     pub async fn prepare(
         &self,
         service: Service,
         change: &ConnectionChange,
-    ) -> Result<(ConnectionSet, Option<usize>), ChangeError> {
+    ) -> Result<Prepared, ChangeError> {
         require_fields(service, change)?;
+        let mut warnings = Vec::new();
         let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
         let (if_version, since) =
             row.as_ref().map(|it| (it.row.version, it.account_since)).unwrap_or_default();
@@ -74,8 +87,9 @@ impl Connections {
             let left_behind = self.test_keys(provider, &keys, since, may_differ).await?;
             (serde_json::to_vec(&keys), left_behind)
         } else if service == Service::Backup {
-            let login = changed_bucket(row.map(|row| self.open(&row)).unwrap_or_default(), change);
-            login.bucket()?.test().await.map_err(ChangeError::Failed)?;
+            let before = row.map(|row| self.open(&row)).unwrap_or_default();
+            let login = changed_bucket(before, change, self.node.level());
+            warnings.extend(self.test_bucket(&login).await?);
             (serde_json::to_vec(&login), None)
         } else {
             let login = changed_login(row.map(|row| self.open(&row)).unwrap_or_default(), change);
@@ -86,7 +100,33 @@ impl Connections {
         let sealed = seal_credentials(&self.keyring.keys(), service.as_str(), &plain);
         let (sealed, is_new_account) = (sealed.map_err(ChangeError::Seal)?, left_behind.is_some());
         let told = self.notify_through_old_relay(service).await;
-        Ok((ConnectionSet { service, if_version, sealed, is_new_account, told }, left_behind))
+        let command = ConnectionSet { service, if_version, sealed, is_new_account, told };
+        Ok(Prepared { command, left_behind, warnings })
+    }
+
+    /// Tests a bucket, and returns a warning if another shop has files in it. A copy for a rehearsal
+    /// is refused the bucket of the real shop, which it would close.
+    async fn test_bucket(&self, login: &BucketLogin) -> Result<Option<String>, ChangeError> {
+        let bucket = login.bucket()?;
+        // If this fails, so does the test, with a better explanation.
+        let mut found = Contents::list(&bucket.impatient()).await.unwrap_or_default();
+        let has_own_files = found.clusters.remove(self.node.cluster_uuid());
+        let point = self.node.read(|rows| rows.get::<RestorePoint>(()))?;
+        if has_own_files && point.is_some_and(|it| it.is_rehearsal) {
+            let detail = format!(
+                "{bucket:?} belongs to the real shop, and this is a copy for a rehearsal; to replace \
+                 the real shop, restore it with --connections keep"
+            );
+            return Err(ChangeError::Failed(TestFailure { code: "bucket_failed", detail }));
+        }
+        bucket.test().await.map_err(ChangeError::Failed)?;
+        let has_unlabeled = login.has_only_new_names && !found.unlabeled_backups.is_empty();
+        Ok((has_unlabeled || !found.clusters.is_empty()).then(|| {
+            format!(
+                "{bucket:?} already holds backups of another shop, or of an earlier release. They \
+                 are never deleted. If they are those of a lost shop, `firstcome init --from` restores it"
+            )
+        }))
     }
 
     /// Returns the command that removes a service's stored connection, even if there is none. Fails
@@ -224,7 +264,12 @@ fn changed_keys(
 }
 
 /// Returns the bucket's settings with the fields of `change` applied.
-fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange) -> BucketLogin {
+fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange, level: Level) -> BucketLogin {
+    let is_same =
+        |url: &String| url.trim().trim_end_matches('/') == login.url.trim_end_matches('/');
+    if !change.bucket_url.as_ref().is_none_or(is_same) {
+        login.has_only_new_names = level.has(Feature::BucketHistory);
+    }
     set(&mut login.url, change.bucket_url.as_deref());
     set(&mut login.region, change.region.as_deref());
     set(&mut login.key_id, change.key_id.as_deref());

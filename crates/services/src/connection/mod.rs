@@ -24,8 +24,8 @@ use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 
-pub use self::change::ChangeError;
-use crate::backup::{Backups, BucketLogin};
+pub use self::change::{ChangeError, Prepared};
+use crate::backup::{Backups, BucketLogin, SharedBucket};
 use crate::mail::{self, Mailer, RelayLogin};
 pub use crate::outbound::check::{Invalid, TestFailure};
 use crate::payment::{self, Providers};
@@ -106,8 +106,11 @@ impl Connections {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
             self.providers.connect(provider, account.transpose()?);
         } else if service == Service::Backup {
-            self.backups
-                .connect(row.map(|row| self.open::<BucketLogin>(row).bucket()).transpose()?);
+            let shared = |login: BucketLogin| {
+                let bucket = login.bucket()?;
+                Ok(SharedBucket::new(bucket, login.has_only_new_names, self.keyring.keys()))
+            };
+            self.backups.connect(row.map(|row| shared(self.open(row))).transpose()?);
         } else {
             let route = row.map(|row| self.open::<RelayLogin>(row).route(self.mailer.configured()));
             self.mailer.connect(route.transpose()?);
@@ -169,6 +172,7 @@ impl Connections {
             problem,
             stored_at: row.map(|row| rfc3339::format(row.row.updated.now)),
             unrefundable_payments: None,
+            warnings: Vec::new(),
         }
     }
 

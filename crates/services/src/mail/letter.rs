@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::shop_name::ChangeKind;
 use firstcome_domain::value::Language;
@@ -54,6 +55,8 @@ pub enum Template {
     Admin(AdminNotice),
     /// One of the shop's names was added, made its address, or removed.
     NameChanged { kind: ChangeKind, name: String },
+    /// A restore has lost the buyer's order, and their payment was refunded.
+    OrderLost { refunded: MoneyBody },
 }
 
 impl Template {
@@ -71,6 +74,7 @@ impl Template {
             Self::SignInCode { .. } => "sign_in_code",
             Self::WithdrawalCode { .. } => "withdrawal_code",
             Self::UsePassword => "use_password",
+            Self::OrderLost { .. } => "order_lost",
             Self::Admin(_) | Self::NameChanged { .. } => "admin",
         }
     }

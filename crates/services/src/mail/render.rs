@@ -38,6 +38,10 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
             variables.set("name", format!("n{number}"));
         }
         Template::NameChanged { name, .. } => variables.set("name", name.as_str()),
+        Template::OrderLost { refunded } => {
+            let amount = locale.money(refunded.amount, refunded.exponent(), &refunded.currency);
+            variables.set("amount", amount);
+        }
         _ => {}
     }
     let message = |id: &str| locale.format(id, Some(&variables));
@@ -59,6 +63,9 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
                 "mail-withdrawal-code-subject",
                 vec![text(intro), Block::Code(code.clone()), text(outro)],
             )
+        }
+        Template::OrderLost { .. } => {
+            ("mail-order-lost-subject", vec![text("mail-order-lost-body")])
         }
         Template::UsePassword => {
             ("mail-use-password-subject", vec![text("mail-use-password-body")])
@@ -134,9 +141,10 @@ const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
         | Template::WithdrawalCode { .. }
         | Template::Admin(_)
         | Template::NameChanged { .. } => None,
-        Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {
-            Some(("mail-link-home", Page::Home))
-        }
+        Template::SignUpCode { .. }
+        | Template::EmailChangeCode { .. }
+        | Template::EmailChanged
+        | Template::OrderLost { .. } => Some(("mail-link-home", Page::Home)),
         Template::AlreadyRegistered | Template::SessionReuse | Template::UsePassword => {
             Some(("mail-link-login", Page::Login))
         }

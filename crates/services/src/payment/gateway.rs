@@ -101,6 +101,16 @@ pub(super) trait Gateway: Send + Sync {
         refund: &'a RefundEntry,
     ) -> Response<'a, RefundResult>;
 
+    /// Refunds all that is left of the charge with the provider id `_name`, which has no order. It
+    /// succeeds if nothing is left. The inner error is the provider's reason for a refusal.
+    fn refund_rest<'a>(
+        &'a self,
+        _: &'a Permit<'a>,
+        _name: &'a str,
+    ) -> Response<'a, Result<(), String>> {
+        Box::pin(ready(Err(CallError::refused("not_supported"))))
+    }
+
     /// Fetches this shop's payments that moved money in a period, keyed by the provider's ids for
     /// them. The default implementation returns an empty list.
     fn list<'a>(&'a self, _: &'a Permit<'a>, _: Range<Millis>) -> Response<'a, ChargeList> {
@@ -124,6 +134,8 @@ pub(super) struct ProviderRequest<'a> {
     pub(super) effect: &'a Effect,
     pub(super) permit: &'a Permit<'a>,
     pub(super) now: Millis,
+    /// The cluster's id, which tells this shop's payments from those of others in the same account.
+    pub(super) shop: &'a str,
     /// Checks, each time it is called, whether the order still holds its units for long enough.
     pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
 }
@@ -250,6 +262,10 @@ pub(super) struct ListedCharge {
     pub(super) kept: Option<Money>,
     /// What else the list says of it.
     pub(super) claims: Vec<Claim>,
+    /// The buyer's e-mail address, if the provider has it.
+    pub(super) email: Option<String>,
+    /// The id of the cluster that created it, if the provider has that.
+    pub(super) shop: Option<String>,
 }
 
 /// Listed charges, by what the provider calls them.

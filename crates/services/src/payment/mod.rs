@@ -15,6 +15,7 @@
 //! - `incidents`, `alarms`: failures that an operator must know about
 //! - `worker`: what the leader does
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
+//! - `unknown`: payments whose orders a restore has lost
 
 pub mod alarms;
 mod callback;
@@ -31,6 +32,7 @@ mod sandbox;
 mod seeded;
 mod stripe;
 mod toss;
+mod unknown;
 mod worker;
 
 use std::fmt;
@@ -64,6 +66,8 @@ pub use self::sandbox::TOKENS;
 use self::stripe::Stripe;
 use self::toss::Toss;
 pub use self::toss::attempt_of;
+pub use self::unknown::UnknownPayment;
+pub(crate) use self::worker::REFUNDS_WAITING;
 pub use self::worker::{NOT_ATTEMPTED, PaymentWorker};
 use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
 

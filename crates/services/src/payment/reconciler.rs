@@ -39,7 +39,7 @@ const SETTLED_MS: i64 = 60 * 60 * 1_000;
 /// How many days back a missed reconciliation is made up automatically.
 const DAYS_BACK: u32 = 7;
 /// Days back that are compared after a restore. A backup of an empty shop has the log time 1970.
-const RESTORED_DAYS_MAX: u32 = 366;
+pub(super) const RESTORED_DAYS_MAX: u32 = 366;
 /// Days that staff may ask for at once; others wait.
 const WANTED_MAX: usize = 100;
 /// Orders that are read at once.

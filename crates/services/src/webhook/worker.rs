@@ -27,6 +27,7 @@ use tokio::time::Instant;
 use super::page::page;
 use super::{Attempt, Endpoint, WebhookSender, delivery};
 use crate::after_restore::runs_effects;
+use crate::backup::BucketGate;
 use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new events.
@@ -48,6 +49,7 @@ pub struct WebhookWorker {
     keyring: KeyLoader,
     keys: Arc<Keys>,
     sender: Arc<WebhookSender>,
+    gate: Arc<BucketGate>,
 }
 
 impl std::fmt::Debug for WebhookWorker {
@@ -60,7 +62,13 @@ impl WebhookWorker {
     /// Creates the worker that delivers webhooks.
     pub fn new(node: Node, keys: &Keys, sender: Arc<WebhookSender>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        Self { node, keys: keyring.keys(), keyring, sender }
+        Self { node, keys: keyring.keys(), keyring, sender, gate: Arc::default() }
+    }
+
+    /// Makes this worker wait at `gate` before it delivers an event.
+    #[must_use]
+    pub fn behind(self, gate: Arc<BucketGate>) -> Self {
+        Self { gate, ..self }
     }
 
     /// Delivers pending events to all due webhooks concurrently, one batch at a time for each.
@@ -151,7 +159,9 @@ impl WebhookWorker {
                 return;
             };
             for item in page.items {
-                if !self.is_current(webhook, progress) {
+                if !self.gate.pass(&self.node, page.applied).await
+                    || !self.is_current(webhook, progress)
+                {
                     break 'round;
                 }
                 let at = self.node.log_time();

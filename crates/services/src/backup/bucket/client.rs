@@ -4,20 +4,28 @@
 //! Signed URLs are credentials, so no error contains one.
 
 use std::io;
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt as _, Full, Limited};
+use parking_lot::Mutex;
 use rusty_s3::S3Action;
 use tokio_rustls::TlsConnector;
 
+use super::xml;
 use crate::outbound::{self, Connection, WebUrl};
 
-/// A page of a list has 1000 keys of at most 1 KiB.
-const REPLY_BYTES_MAX: usize = 4 << 20;
+/// More than a page of a list, a file of the log archive, or one range of a backup.
+const REPLY_BYTES_MAX: usize = 64 << 20;
 /// Enough for one part at 1 Mbit/s.
 const REQUEST_TIME: Duration = Duration::from_mins(3);
+/// How long an impatient client waits, besides the time for sending its body at about 1 Mbit/s.
+const SHORT_REQUEST_TIME: Duration = Duration::from_secs(10);
+const SLOWEST_BYTES_PER_MS: u64 = 100;
+/// A connection that was idle for longer is not used again, because a firewall may have dropped it.
+const IDLE_TIME: Duration = Duration::from_secs(5);
 /// Each attempt is signed anew; this allows for a clock that is behind.
 const SIGNATURE_LIFE: Duration = Duration::from_mins(15);
 /// The same number of attempts as botocore makes.
@@ -37,18 +45,24 @@ const TRANSIENT_CODES: [&str; 8] = [
     "ThrottlingException",
 ];
 
+type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+#[derive(Clone)]
 pub(super) struct Client {
     tls: Option<TlsConnector>,
-    attempts_max: u32,
+    is_patient: bool,
+    /// The connection of the latest request, and when that ended. Reusing it saves the handshakes.
+    idle: Arc<Mutex<Option<(Connection, Instant)>>>,
 }
 
 impl Client {
     pub(super) fn new() -> Self {
-        Self { tls: outbound::tls(), attempts_max: ATTEMPTS_MAX }
+        Self { tls: outbound::tls(), is_patient: true, idle: Arc::default() }
     }
 
-    pub(super) fn without_retries() -> Self {
-        Self { attempts_max: 1, ..Self::new() }
+    /// Returns a client that retries nothing and gives up soon, for callers that somebody waits for.
+    pub(super) fn impatient(&self) -> Self {
+        Self { is_patient: false, ..self.clone() }
     }
 
     /// Sends an S3 request, and returns what `read` extracts from the response. Retries temporary
@@ -58,13 +72,21 @@ impl Client {
         &self,
         mut action: A,
         body: impl Into<Bytes>,
-        read: impl Fn(&Response<String>) -> Option<T>,
+        read: impl Fn(&Response<Bytes>) -> Option<T>,
     ) -> io::Result<T> {
         let (body, mut attempts) = (body.into(), 0);
+        let (attempts_max, time) = if self.is_patient {
+            (ATTEMPTS_MAX, REQUEST_TIME)
+        } else {
+            (
+                1,
+                SHORT_REQUEST_TIME
+                    + Duration::from_millis(body.len() as u64 / SLOWEST_BYTES_PER_MS),
+            )
+        };
         loop {
             let (url, request) = request(&mut action, body.clone())?;
-            let attempt = tokio::time::timeout(REQUEST_TIME, self.exchange(&url, request));
-            let error = match attempt.await {
+            let error = match tokio::time::timeout(time, self.exchange(&url, request)).await {
                 Ok(Ok(reply)) if reply.status().is_success() => match read(&reply) {
                     Some(result) => return Ok(result),
                     None => refusal(&reply),
@@ -72,10 +94,10 @@ impl Client {
                 Ok(Ok(reply)) if is_transient(&reply) => refusal(&reply),
                 Ok(Ok(reply)) => return Err(refusal(&reply)),
                 Ok(Err(error)) => io::Error::other(error),
-                Err(timeout) => timeout.into(),
+                Err(_) => io::Error::new(io::ErrorKind::TimedOut, "the server does not respond"),
             };
             attempts += 1;
-            if attempts == self.attempts_max {
+            if attempts == attempts_max {
                 return Err(error);
             }
             tracing::debug!(%error, attempts, "a request to S3 is retried");
@@ -83,17 +105,40 @@ impl Client {
         }
     }
 
+    /// Sends a request on the idle connection, or on a new one if that fails. The server may have
+    /// closed it, and every request to S3 can be repeated.
     async fn exchange(
         &self,
         url: &WebUrl,
         request: Request<Full<Bytes>>,
-    ) -> Result<Response<String>, Box<dyn std::error::Error + Send + Sync>> {
+    ) -> Result<Response<Bytes>, Failure> {
+        let idle = self.idle.lock().take().filter(|(_, since)| since.elapsed() < IDLE_TIME);
+        if let Some((connection, _)) = idle
+            && let Ok(reply) = self.exchange_on(connection, url, request.clone()).await
+        {
+            return Ok(reply);
+        }
         // The operator configured the address, so any address is allowed.
-        let mut connection = Connection::open(url, self.tls.as_ref(), |_| true).await?;
+        let connection = Connection::open(url, self.tls.as_ref(), |_| true).await?;
+        self.exchange_on(connection, url, request).await
+    }
+
+    async fn exchange_on(
+        &self,
+        mut connection: Connection,
+        url: &WebUrl,
+        request: Request<Full<Bytes>>,
+    ) -> Result<Response<Bytes>, Failure> {
         let (head, body) = connection.send(url, request).await?.into_parts();
         let body = Limited::new(body, REPLY_BYTES_MAX).collect().await?.to_bytes();
-        Ok(Response::from_parts(head, String::from_utf8_lossy(&body).into_owned()))
+        *self.idle.lock() = Some((connection, Instant::now()));
+        Ok(Response::from_parts(head, body))
     }
+}
+
+/// Returns the body of a response as text, which is empty unless it is UTF-8.
+pub(super) fn text(reply: &Response<Bytes>) -> &str {
+    str::from_utf8(reply.body()).unwrap_or_default()
 }
 
 /// Builds the presigned URL and the HTTP request for an S3 action.
@@ -116,21 +161,23 @@ fn backoff(attempts: u32) -> Duration {
     (BACKOFF * (1 << (attempts - 1))).mul_f64(rand::random_range(0.5..=1.0))
 }
 
-fn is_transient(reply: &Response<String>) -> bool {
+fn is_transient(reply: &Response<Bytes>) -> bool {
     let status = reply.status();
     (status.is_server_error() && status != StatusCode::NOT_IMPLEMENTED)
         || [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS].contains(&status)
-        || error_code(reply).is_some_and(|code| TRANSIENT_CODES.contains(&code))
+        || xml::error_code(text(reply)).is_some_and(|code| TRANSIENT_CODES.contains(&&*code))
 }
 
 /// Converts a failed S3 response to an error with only its status and error code, because the body
 /// may repeat the signature.
-fn refusal(reply: &Response<String>) -> io::Error {
+fn refusal(reply: &Response<Bytes>) -> io::Error {
     let otherwise = if reply.status().is_success() { "no usable result" } else { "no error code" };
-    let code = error_code(reply).unwrap_or(otherwise);
-    io::Error::other(format!("the server answered {} ({code})", reply.status()))
-}
-
-fn error_code(reply: &Response<String>) -> Option<&str> {
-    Some(reply.body().split_once("<Code>")?.1.split_once('<')?.0)
+    let code = xml::error_code(text(reply)).unwrap_or_else(|| otherwise.to_owned());
+    let kind = match reply.status() {
+        StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => io::ErrorKind::PermissionDenied,
+        StatusCode::NOT_FOUND => io::ErrorKind::NotFound,
+        StatusCode::RANGE_NOT_SATISFIABLE => io::ErrorKind::UnexpectedEof,
+        _ => io::ErrorKind::Other,
+    };
+    io::Error::new(kind, format!("the server answered {} ({code})", reply.status()))
 }

@@ -16,20 +16,27 @@ const TEST_TIME: Duration = Duration::from_secs(30);
 /// The settings of a bucket. They are stored as sealed JSON, so the names are a stored format.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct BucketLogin {
-    pub(crate) url: String,
+pub struct BucketLogin {
+    /// `https://HOST/BUCKET`, or with `/FOLDER` after it.
+    pub url: String,
     /// Empty for the default of `backup.s3.region`.
-    pub(crate) region: String,
-    pub(crate) key_id: String,
-    pub(crate) secret: String,
+    pub region: String,
+    /// The ID of the access key.
+    pub key_id: String,
+    /// The secret of the access key.
+    pub secret: String,
+    /// Whether this URL was connected at feature level 6 or later. If so, no backup there that lacks
+    /// a cluster's id in its name is this shop's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_only_new_names: bool,
 }
 
 impl BucketLogin {
     /// Returns a client for the bucket that these settings name, without contacting it. Fails if
     /// the URL, key id or secret key is missing, or the URL or secret key is malformed. An empty
     /// region means the default one.
-    pub(crate) fn bucket(&self) -> Result<Bucket, Invalid> {
-        let Self { url, region, key_id, secret } = self;
+    pub fn bucket(&self) -> Result<Bucket, Invalid> {
+        let Self { url, region, key_id, secret, .. } = self;
         let required = [("/bucket_url", url), ("/key_id", key_id), ("/secret_key", secret)];
         if let Some((pointer, _)) = required.into_iter().find(|(_, value)| value.is_empty()) {
             return Err(Invalid::required(pointer));
@@ -52,9 +59,7 @@ impl Bucket {
     /// Retries no request, and fails if the whole test takes longer than `TEST_TIME`.
     pub(crate) async fn test(&self) -> Result<(), TestFailure> {
         // Somebody is waiting, so a failed request is not retried.
-        let (s3, folder, credentials) =
-            (self.s3.clone(), self.folder.clone(), self.credentials.clone());
-        let once = Self { s3, folder, credentials, client: Client::without_retries() };
+        let once = self.impatient();
         let name = format!("connection-test.{:016x}", rand::random::<u64>());
         let steps = async {
             let content = Box::new(std::iter::once(Ok(b"firstcome tests this bucket\n".to_vec())));

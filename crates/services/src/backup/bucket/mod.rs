@@ -1,25 +1,24 @@
-//! Backups in an S3-compatible bucket.
+//! Objects in an S3-compatible bucket.
 //!
 //! A backup is streamed as a multipart upload: it needs no room on the node's disk, and appears in
 //! the bucket whole or not at all.
 
 mod client;
 mod connection;
-#[cfg(test)]
-mod stand_in;
+mod xml;
 
 use std::{fmt, io};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
 use firstcome_input::secret;
-use http::{Response, header};
+use http::{Response, StatusCode, header};
 use md5::{Digest as _, Md5};
-use rusty_s3::actions::{CreateMultipartUpload, ListObjectsV2};
 use rusty_s3::{Credentials, S3Action as _, UrlStyle};
 
-use self::client::Client;
-pub(crate) use self::connection::BucketLogin;
+use self::client::{Client, text};
+pub use self::connection::BucketLogin;
 use super::{Chunks, run_blocking};
 use crate::outbound::WebUrl;
 
@@ -48,7 +47,21 @@ impl Default for BucketOptions {
     }
 }
 
-pub(crate) struct Bucket {
+/// Which names a list has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing<'a> {
+    All,
+    /// The first ones, as many as one request returns.
+    FirstPage,
+    /// Those that sort after this name.
+    After(&'a str),
+    /// Those without a further slash, and the folders, each with its slash at the end.
+    Folders,
+}
+
+/// A bucket, or a folder in one.
+#[derive(Clone)]
+pub struct Bucket {
     s3: rusty_s3::Bucket,
     /// Empty, or ends with a slash.
     folder: String,
@@ -81,12 +94,11 @@ impl Bucket {
 
     pub(super) async fn put(&self, name: &str, backup: Chunks) -> io::Result<()> {
         let (key, by) = (self.key(name), Some(&self.credentials));
-        let read =
-            |reply: &Response<String>| CreateMultipartUpload::parse_response(reply.body()).ok();
-        let begun = self.client.send(self.s3.create_multipart_upload(by, &key), "", read).await?;
-        let uploaded = self.upload(name, begun.upload_id(), backup).await;
+        let read = |reply: &Response<Bytes>| xml::upload_id(text(reply));
+        let id = self.client.send(self.s3.create_multipart_upload(by, &key), "", read).await?;
+        let uploaded = self.upload(name, &id, backup).await;
         if uploaded.is_err() {
-            let abort = self.s3.abort_multipart_upload(by, &key, begun.upload_id());
+            let abort = self.s3.abort_multipart_upload(by, &key, &id);
             drop(self.client.send(abort, "", no_error).await);
         }
         uploaded
@@ -103,7 +115,7 @@ impl Bucket {
             };
             let mut action = self.s3.upload_part(Some(&self.credentials), &key, number, id);
             action.headers_mut().insert("content-md5", md5);
-            let read = |reply: &Response<String>| {
+            let read = |reply: &Response<Bytes>| {
                 Some(reply.headers().get(header::ETAG)?.to_str().ok()?.to_owned())
             };
             tags.push(self.client.send(action, bytes, read).await?);
@@ -116,29 +128,97 @@ impl Bucket {
         let tags: Vec<&str> = tags.iter().map(String::as_str).collect();
         let action = self.s3.complete_multipart_upload(by, &key, id, tags.into_iter());
         let body = action.clone().body();
-        // The `ETag` element is the only part of a successful response that all servers have in
-        // common.
-        let read =
-            |reply: &Response<String>| no_error(reply).filter(|()| reply.body().contains("<ETag>"));
+        let read = |reply: &Response<Bytes>| xml::is_completed(text(reply)).then_some(());
         let Err(error) = self.client.send(action, body, read).await else { return Ok(()) };
         // If the response to a success was lost, the retry finds no such upload.
         let exists = self.list(name).await.is_ok_and(|names| names.iter().any(|it| it == name));
         if exists { Ok(()) } else { Err(error) }
     }
 
+    /// Stores a small object with one request.
+    pub(super) async fn put_whole(&self, name: &str, bytes: Vec<u8>) -> io::Result<()> {
+        let key = self.key(name);
+        let mut action = self.s3.put_object(Some(&self.credentials), &key);
+        action.headers_mut().insert("content-md5", STANDARD.encode(Md5::digest(&bytes)));
+        self.client.send(action, bytes, no_error).await
+    }
+
+    /// Reads a small object.
+    pub async fn get(&self, name: &str) -> io::Result<Bytes> {
+        let key = self.key(name);
+        let action = self.s3.get_object(Some(&self.credentials), &key);
+        self.client.send(action, "", |reply| Some(reply.body().clone())).await
+    }
+
+    /// Reads `len` bytes of an object from `start` on, or fewer if it ends before.
+    pub async fn get_range(&self, name: &str, start: u64, len: u64) -> io::Result<Bytes> {
+        let key = self.key(name);
+        let mut action = self.s3.get_object(Some(&self.credentials), &key);
+        action.headers_mut().insert("range", format!("bytes={start}-{}", start + len - 1));
+        let read = |reply: &Response<Bytes>| {
+            let body = reply.body();
+            // A server may ignore the range, and send the whole object.
+            let from = if reply.status() == StatusCode::PARTIAL_CONTENT { 0 } else { start };
+            let at = |offset| usize::try_from(offset).unwrap_or(usize::MAX).min(body.len());
+            Some(body.slice(at(from)..at(from + len)))
+        };
+        match self.client.send(action, "", read).await {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(Bytes::new()),
+            result => result,
+        }
+    }
+
+    /// Reads an object of any size, and passes it to `take` in parts.
+    pub async fn download(
+        &self,
+        name: &str,
+        mut take: impl FnMut(&[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let mut start = 0;
+        loop {
+            let part = self.get_range(name, start, PART_BYTES as u64).await?;
+            take(&part)?;
+            if part.len() < PART_BYTES {
+                return Ok(());
+            }
+            start += PART_BYTES as u64;
+        }
+    }
+
     /// Lists the objects in the bucket's backup folder whose names begin with `prefix`.
     pub(super) async fn list(&self, prefix: &str) -> io::Result<Vec<String>> {
+        self.list_as(prefix, Listing::All).await
+    }
+
+    /// Lists some of the names that begin with `prefix`.
+    pub(super) async fn list_as(
+        &self,
+        prefix: &str,
+        which: Listing<'_>,
+    ) -> io::Result<Vec<String>> {
         let mut names = Vec::new();
         let mut action = self.s3.list_objects_v2(Some(&self.credentials));
         action.with_prefix(self.key(prefix));
-        let read = |reply: &Response<String>| ListObjectsV2::parse_response(reply.body()).ok();
-        loop {
-            let page = self.client.send(action.clone(), "", read).await?;
-            let found = page.contents.iter().filter_map(|it| it.key.strip_prefix(&self.folder));
-            names.extend(found.map(str::to_owned));
-            let Some(token) = page.next_continuation_token else { return Ok(names) };
-            action.with_continuation_token(token);
+        match which {
+            Listing::After(name) => action.with_start_after(self.key(name)),
+            Listing::Folders => action.with_delimiter("/"),
+            Listing::All | Listing::FirstPage => {}
         }
+        loop {
+            let page = self.client.send(action.clone(), "", |it| xml::page(text(it))).await?;
+            let found = page.keys.iter().filter_map(|it| it.strip_prefix(&self.folder));
+            names.extend(found.map(str::to_owned));
+            match page.next {
+                Some(token) if which != Listing::FirstPage => action.with_continuation_token(token),
+                _ => return Ok(names),
+            }
+        }
+    }
+
+    /// Returns a handle of the same bucket that retries no request, and gives up on one soon.
+    #[must_use]
+    pub fn impatient(&self) -> Self {
+        Self { client: self.client.impatient(), ..self.clone() }
     }
 
     pub(super) async fn remove(&self, name: &str) -> io::Result<()> {
@@ -169,8 +249,8 @@ fn locate(url: &str, region: &str) -> Option<(rusty_s3::Bucket, String)> {
     Some((bucket, parts.flat_map(|part| [part, "/"]).collect()))
 }
 
-fn no_error(reply: &Response<String>) -> Option<()> {
-    (!reply.body().contains("<Error")).then_some(())
+fn no_error(reply: &Response<Bytes>) -> Option<()> {
+    xml::error_code(text(reply)).is_none().then_some(())
 }
 
 /// Cuts a backup into parts. Some services insist that all but the last have the same size.

@@ -1,37 +1,30 @@
 //! Backups to a stand-in for S3 that fails in the ways that AWS documents.
 
-use std::sync::Arc;
-
-use parking_lot::Mutex;
+use firstcome_testing::s3::{Fault, Operation, S3};
 
 use super::client::ATTEMPTS_MAX;
-use super::stand_in::{self, Fault, Operation, State};
 use super::*;
 
-async fn bucket(faults: &[(Operation, Fault)]) -> (Bucket, Arc<Mutex<State>>) {
-    let state = State { faults: faults.iter().copied().collect(), ..State::default() };
-    let state = Arc::new(Mutex::new(state));
-    let url = stand_in::start(Arc::clone(&state)).await;
-    let (s3, folder) = locate(&format!("{url}/eu"), "us-east-1").unwrap();
+fn bucket(faults: &[(Operation, Fault)]) -> (Bucket, S3) {
+    let server = S3::start().unwrap();
+    server.state().faults.extend(faults);
+    server.state().page_keys = 2;
+    let (s3, folder) = locate(&format!("{}/eu", server.url), "us-east-1").unwrap();
     let credentials = Credentials::new("id", "secret");
-    (Bucket { s3, folder, credentials, client: Client::new() }, state)
+    (Bucket { s3, folder, credentials, client: Client::new() }, server)
 }
 
 fn small() -> Chunks {
     Box::new([Ok(b"rows".to_vec())].into_iter())
 }
 
-fn count(state: &Mutex<State>, operation: Operation) -> usize {
-    state.lock().requests.iter().filter(|made| **made == operation).count()
-}
-
 #[tokio::test]
 async fn a_backup_of_several_parts_arrives_whole_in_a_bucket_with_object_lock() {
-    let (bucket, state) = bucket(&[(Operation::UploadPart, Fault::Damaged)]).await;
+    let (bucket, server) = bucket(&[(Operation::UploadPart, Fault::Damaged)]);
     let chunks: Vec<Vec<u8>> = (0..3).map(|byte| vec![byte; PART_BYTES / 3 + 9]).collect();
     bucket.put("a", Box::new(chunks.clone().into_iter().map(Ok))).await.unwrap();
-    assert!(state.lock().objects["eu/a"] == chunks.concat(), "the object differs");
-    assert_eq!(count(&state, Operation::UploadPart), 3, "two parts, one of them twice");
+    assert!(server.state().objects["eu/a"] == chunks.concat(), "the object differs");
+    assert_eq!(server.state().count(Operation::UploadPart), 3, "two parts, one of them twice");
 }
 
 #[tokio::test]
@@ -52,12 +45,12 @@ async fn every_request_is_retried_after_a_transient_error() {
     let each = |operation| anywhere.map(|fault| (operation, fault));
     let all = [Create, UploadPart, Complete, List, Delete].into_iter().flat_map(each);
     for case in all.chain([(Complete, Fault::Blank), (List, Fault::Blank)]) {
-        let (bucket, state) = bucket(&vec![case; ATTEMPTS_MAX as usize - 1]).await;
+        let (bucket, server) = bucket(&vec![case; ATTEMPTS_MAX as usize - 1]);
         bucket.put("a", small()).await.unwrap_or_else(|error| panic!("{case:?}: {error}"));
-        assert_eq!(state.lock().objects["eu/a"], b"rows", "{case:?}");
+        assert_eq!(server.state().objects["eu/a"], b"rows", "{case:?}");
         assert_eq!(bucket.list("a").await.unwrap(), ["a"], "{case:?}");
         bucket.remove("a").await.unwrap();
-        let state = state.lock();
+        let state = server.state();
         assert!(state.objects.is_empty() && state.faults.is_empty(), "{case:?}");
     }
 }
@@ -65,9 +58,9 @@ async fn every_request_is_retried_after_a_transient_error() {
 /// The retry gets `NoSuchUpload`, because the upload has become an object.
 #[tokio::test]
 async fn a_completion_whose_response_is_lost_is_a_success() {
-    let (bucket, state) = bucket(&[(Operation::Complete, Fault::ResponseLost)]).await;
+    let (bucket, server) = bucket(&[(Operation::Complete, Fault::ResponseLost)]);
     bucket.put("a", small()).await.unwrap();
-    assert_eq!(state.lock().objects["eu/a"], b"rows");
+    assert_eq!(server.state().objects["eu/a"], b"rows");
 }
 
 #[tokio::test]
@@ -79,20 +72,44 @@ async fn an_upload_is_aborted_after_a_refusal_or_too_many_attempts() {
         (Operation::Complete, 404, "NoSuchUpload", 1),
         (Operation::Complete, 200, "InternalError", 5),
     ] {
-        let (bucket, state) =
-            bucket(&[(operation, Fault::Error(status, code)); 5][..attempts]).await;
+        let (bucket, server) = bucket(&[(operation, Fault::Error(status, code)); 5][..attempts]);
         let error = bucket.put("a", small()).await.unwrap_err().to_string();
         assert!(error.contains(code) && !error.contains("X-Amz"), "{error}");
-        assert_eq!(count(&state, operation), attempts, "{code}");
-        let state = state.lock();
+        assert_eq!(server.state().count(operation), attempts, "{code}");
+        let state = server.state();
         assert!(state.objects.is_empty() && state.uploads.is_empty(), "{code}");
     }
 }
 
 #[tokio::test]
 async fn a_list_has_all_pages() {
-    let (bucket, state) = bucket(&[]).await;
+    let (bucket, server) = bucket(&[]);
     let keys = ["eu/n1.a", "eu/n1.b", "eu/n1.c", "eu/n2.a", "us/n1.d"];
-    state.lock().objects.extend(keys.map(|key| (key.to_owned(), Vec::new())));
+    server.state().objects.extend(keys.map(|key| (key.to_owned(), Vec::new())));
     assert_eq!(bucket.list("n1").await.unwrap(), ["n1.a", "n1.b", "n1.c"]);
+}
+
+#[tokio::test]
+async fn a_list_can_start_after_a_name_or_have_only_folders() {
+    let (bucket, server) = bucket(&[]);
+    let keys = ["eu/a/1", "eu/a/2", "eu/a/3", "eu/a/4", "eu/b/1", "eu/c", "us/d"];
+    server.state().objects.extend(keys.map(|key| (key.to_owned(), Vec::new())));
+    assert_eq!(bucket.list_as("a/", Listing::After("a/1")).await.unwrap(), ["a/2", "a/3", "a/4"]);
+    assert_eq!(bucket.list_as("a/", Listing::FirstPage).await.unwrap(), ["a/1", "a/2"]);
+    assert_eq!(bucket.list_as("", Listing::Folders).await.unwrap(), ["a/", "b/", "c"]);
+}
+
+#[tokio::test]
+async fn a_download_is_whole_whether_or_not_it_ends_with_a_part() {
+    let (bucket, server) = bucket(&[(Operation::Get, Fault::Dropped)]);
+    for len in [0, 5, PART_BYTES, PART_BYTES + 1] {
+        server.state().objects.insert("eu/a".to_owned(), vec![7; len]);
+        let mut read = 0;
+        let count = |part: &[u8]| {
+            read += part.len();
+            Ok(())
+        };
+        bucket.download("a", count).await.unwrap();
+        assert_eq!(read, len);
+    }
 }

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::command::{Attempt, EffectReport};
-use firstcome_domain::effect::{Effect, Lane, Priority};
+use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Priority, Work};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, EffectId, Feature, Outcome, View as _};
 use firstcome_raft::Node;
@@ -24,7 +24,8 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
 
 use self::compose::ComposeError;
-use crate::after_restore::{is_on_hold, may_mail_alarms, runs_effects};
+use crate::after_restore::{may_mail_alarms, runs_effects};
+use crate::backup::BucketGate;
 use crate::mail::{Capacity, Email, MailError, Mailer};
 use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
@@ -58,6 +59,7 @@ pub struct MailWorker {
     keyring: KeyLoader,
     keys: Arc<Keys>,
     mailer: Arc<Mailer>,
+    gate: Arc<BucketGate>,
 }
 
 impl std::fmt::Debug for MailWorker {
@@ -80,7 +82,13 @@ impl MailWorker {
     /// Creates the worker that sends queued mail.
     pub fn new(node: Node, keys: &Keys, mailer: Arc<Mailer>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        Self { node, keys: keyring.keys(), keyring, mailer }
+        Self { node, keys: keyring.keys(), keyring, mailer, gate: Arc::default() }
+    }
+
+    /// Makes this worker wait at `gate` before it sends a mail about an order or a sale.
+    #[must_use]
+    pub fn behind(self, gate: Arc<BucketGate>) -> Self {
+        Self { gate, ..self }
     }
 
     /// Sends mail and advances mailings and reminders, for as long as the node runs. Never returns.
@@ -182,7 +190,7 @@ impl MailWorker {
         };
         // Alarm mail goes first. While the shop is on hold after a restore, nothing else goes at all.
         let (_, _, all) = queues[0];
-        let others = if is_on_hold(&self.node) { &[][..] } else { &queues };
+        let others = if runs_effects(&self.node) { &queues } else { &[][..] };
         let (alarms, held_alarms) = ([(Alarm, false, all)], [(Alarm, true, all)]);
         // A probe must get to the other mails, in case the server refuses only those to an admin.
         let queues = match capacity {
@@ -210,6 +218,10 @@ impl MailWorker {
     }
 
     async fn attempt(&self, effect: &Effect) -> Next {
+        if is_about_trade(effect) && !self.gate.pass(&self.node, effect.row.created.revision).await
+        {
+            return Next::Requeue(REQUEUE_WAIT);
+        }
         let email = match self.compose(effect) {
             Ok(email) => Email { is_bulk: effect.priority() == Some(Priority::Bulk), ..email },
             Err(ComposeError::Obsolete) => {
@@ -310,6 +322,21 @@ impl MailWorker {
         let applied = self.node.wait_applied(reply.decided.revision, REPORT_TIME).await;
         applied.map_err(|failure| failure.to_string())
     }
+}
+
+/// Returns whether a mail tells a buyer about an order, a place in line or a sale. A restore must not
+/// lose what such a mail has said.
+const fn is_about_trade(effect: &Effect) -> bool {
+    let Work::Mail(Mail::Notice { notice, .. }) = &effect.work else { return false };
+    matches!(
+        notice,
+        Notice::Promoted { .. }
+            | Notice::Order { .. }
+            | Notice::OrderChanged { .. }
+            | Notice::Mailing(_)
+            | Notice::PlaceEnded(_)
+            | Notice::Reminder { .. }
+    )
 }
 
 fn failed(code: &str) -> Next {

@@ -161,6 +161,7 @@ impl Gateway for Stripe {
                 .extend_pairs(email.map(|email| ("receipt_email", email)))
                 .append_pair("metadata[payment_id]", &payment.to_string())
                 .append_pair("metadata[order_id]", &order.id.to_string())
+                .append_pair("metadata[shop_id]", request.shop)
                 .finish();
             let create = Outgoing::post("create", INTENTS, Content::Form(form));
             let error = match self.send::<Intent>(request.permit, create).await? {
@@ -304,6 +305,25 @@ impl Gateway for Stripe {
         })
     }
 
+    fn refund_rest<'a>(
+        &'a self,
+        permit: &'a Permit<'a>,
+        name: &'a str,
+    ) -> Response<'a, Result<(), String>> {
+        Box::pin(with_retries(move || async move {
+            // Without an amount, Stripe refunds what is left, so a repeated request needs no key.
+            let form = Content::Form(format!("payment_intent={}", name_in_path(name)?));
+            Ok(match self.send::<Refund>(permit, Outgoing::post("refund", REFUNDS, form)).await? {
+                Ok(made) if made.fact().status == RefundStatus::Failed => Err("failed".to_owned()),
+                Ok(_) => Ok(()),
+                Err((_, error)) => match error.code.as_deref() {
+                    Some("charge_already_refunded") => Ok(()),
+                    code => Err(plain_code(code.unwrap_or("refused"))),
+                },
+            })
+        }))
+    }
+
     fn list<'a>(
         &'a self,
         permit: &'a Permit<'a>,
@@ -317,7 +337,8 @@ impl Gateway for Stripe {
                 };
                 let amount = taken.saturating_sub(intent.refunded());
                 let kept = intent.currency().map(|currency| Money { amount, currency });
-                let listed = ListedCharge { payment, kept, claims: Vec::new() };
+                let (email, shop) = (intent.receipt_email.clone(), intent.shop());
+                let listed = ListedCharge { payment, kept, claims: Vec::new(), email, shop };
                 listing.entry(intent.id.clone()).or_insert(listed).claims.extend(claim);
             };
             let query = created_in(&period, "data.latest_charge");

@@ -25,6 +25,7 @@ pub(super) struct Intent {
     currency: String,
     metadata: Metadata,
     pub(super) client_secret: Option<String>,
+    pub(super) receipt_email: Option<String>,
     latest_charge: Option<Expandable<Charge>>,
     pub(super) last_payment_error: Option<ApiError>,
 }
@@ -93,6 +94,11 @@ pub(super) fn payment_in(metadata: &Metadata) -> Option<PaymentId> {
 impl Intent {
     pub(super) fn payment(&self) -> Option<PaymentId> {
         payment_in(&self.metadata)
+    }
+
+    /// Returns the id of the cluster that created it. Releases before 0.6.0 did not record that.
+    pub(super) fn shop(&self) -> Option<String> {
+        self.metadata.as_ref()?.get("shop_id").cloned()
     }
 
     pub(super) fn currency(&self) -> Option<Currency> {

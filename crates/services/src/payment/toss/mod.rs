@@ -211,6 +211,22 @@ impl Gateway for Toss {
         })
     }
 
+    fn refund_rest<'a>(
+        &'a self,
+        permit: &'a Permit<'a>,
+        name: &'a str,
+    ) -> Response<'a, Result<(), String>> {
+        Box::pin(with_retries(move || async move {
+            // Without an amount, Toss cancels the balance, so a repeated request needs no key.
+            let (path, body) = (cancel_path(name)?, json!({ "cancelReason": "order not found" }));
+            let cancel = Outgoing::post("cancel", &path, Content::Json(body));
+            Ok(match self.send::<Payment>(permit, cancel).await? {
+                Err(code) if !ALREADY_DONE.contains(&code.as_str()) => Err(plain_code(&code)),
+                _ => Ok(()),
+            })
+        }))
+    }
+
     fn list<'a>(
         &'a self,
         permit: &'a Permit<'a>,
@@ -226,7 +242,8 @@ impl Gateway for Toss {
                     page.map_err(|_| CallError::refused("list_refused"))?;
                 for found in &page {
                     let Some((payment, _)) = attempt_of(&found.order_id) else { continue };
-                    let listed = ListedCharge { payment, kept: found.taken(), claims: Vec::new() };
+                    let (kept, claims) = (found.taken(), Vec::new());
+                    let listed = ListedCharge { payment, kept, claims, email: None, shop: None };
                     // With more than one transaction, only the payment says what is left.
                     let entry = listing.entry(found.payment_key.clone());
                     entry.and_modify(|listed| listed.kept = None).or_insert(listed);

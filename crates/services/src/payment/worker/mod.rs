@@ -13,7 +13,8 @@ use std::time::Duration;
 use firstcome_domain::effect::row::CallsByQueue;
 use firstcome_domain::effect::{Effect, Lane, PaymentCall, Work};
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_domain::payment::facts::RefundReason;
+use firstcome_domain::payment::{Call, CallKind, Provider, refunds};
 use firstcome_domain::{EffectId, Millis, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
@@ -27,13 +28,18 @@ use self::call::ProviderCall;
 use super::external::woocommerce::watch;
 use super::{Providers, incidents};
 use crate::after_restore::runs_effects;
+use crate::backup::BucketGate;
 use crate::outbound::breaker::Attempt;
 
 /// How often the leader looks for calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);
 /// Calls of level 1 name no provider, so all of a kind share a queue. This many are scanned beyond
-/// those in flight, to find some for a provider that has room.
+/// those in flight, to find some for a provider that has room. Refunds that are held are passed in
+/// the same way.
 const SHARED_QUEUE_LOOK: usize = 512;
+
+/// The condition of a leader that holds refunds until its bucket answers.
+pub(crate) const REFUNDS_WAITING: &str = "refunds_waiting";
 
 /// The calls in flight, by kind and provider.
 type InFlight = BTreeMap<(CallKind, u8), BTreeSet<EffectId>>;
@@ -43,6 +49,7 @@ pub struct PaymentWorker {
     node: Node,
     keyring: KeyLoader,
     providers: Arc<Providers>,
+    gate: Arc<BucketGate>,
 }
 
 impl std::fmt::Debug for PaymentWorker {
@@ -55,7 +62,13 @@ impl PaymentWorker {
     /// Creates the worker that calls the payment providers.
     pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        Self { node, keyring, providers }
+        Self { node, keyring, providers, gate: Arc::default() }
+    }
+
+    /// Makes this worker wait at `gate` before it changes anything at a provider.
+    #[must_use]
+    pub fn behind(self, gate: Arc<BucketGate>) -> Self {
+        Self { gate, ..self }
     }
 
     /// Makes the due calls to payment providers, records their incidents, and watches a connected
@@ -71,6 +84,7 @@ impl PaymentWorker {
         let mut calls = FuturesUnordered::new();
         let mut in_flight = InFlight::new();
         loop {
+            self.report_held_refunds();
             for call in self.admit(&mut in_flight) {
                 calls.push(async move {
                     let done = ((call.wanted.call.kind(), call.provider.number()), call.effect.id);
@@ -89,6 +103,32 @@ impl PaymentWorker {
                 }
             }
         }
+    }
+
+    /// Sets or clears the condition that refunds wait for the bucket.
+    fn report_held_refunds(&self) {
+        let has_held = |rows: &ReadView| {
+            let ids = Provider::ALL.into_iter().flat_map(|provider| {
+                let key = PaymentCall::queue(Some(provider), CallKind::Refund);
+                let first = (key, Millis::new(i64::MIN), EffectId::new(0));
+                rows.scan::<CallsByQueue>(
+                    first,
+                    (key, Millis::MAX, EffectId::new(u128::MAX)),
+                    SHARED_QUEUE_LOOK,
+                )
+            });
+            let mut calls = ids.filter_map(|(.., id)| match rows.get::<Effect>(id)?.work {
+                Work::Payment(call) => rows.get::<Order>(call.payment.order()),
+                Work::Mail(_) => None,
+            });
+            calls.any(|order| is_next_refund_automatic(rows, &order))
+        };
+        let is_held = self.gate.holds_refunds(&self.node)
+            && runs_effects(&self.node)
+            && self.node.read(has_held).unwrap_or(false);
+        let detail = "refunds that nobody asked for wait, because the bucket has not answered since \
+                      the shop started";
+        self.node.set_condition(REFUNDS_WAITING, is_held.then(|| detail.to_owned()));
     }
 
     /// Selects the due provider calls that the limits allow, most urgent kind first, takes their
@@ -133,6 +173,8 @@ impl PaymentWorker {
         }
         let of_kind = (kind, 0)..=(kind, u8::MAX);
         let running: usize = in_flight.range(of_kind).map(|(_, ids)| ids.len()).sum();
+        let holds_refunds = kind == CallKind::Refund && self.gate.holds_refunds(&self.node);
+        let wanted = if holds_refunds { wanted + SHARED_QUEUE_LOOK } else { wanted };
         let key = PaymentCall::queue(queue, kind);
         let first = (key, Millis::new(i64::MIN), EffectId::new(0));
         let last = (key, now, EffectId::new(u128::MAX));
@@ -147,6 +189,9 @@ impl PaymentWorker {
             let Work::Payment(wanted) = effect.work else { continue };
             let Some(order) = rows.get::<Order>(wanted.payment.order()) else { continue };
             let Some(provider) = order.payment.provider_of(wanted.call) else { continue };
+            if holds_refunds && is_next_refund_automatic(rows, &order) {
+                continue;
+            }
             let link = self.providers.link(provider);
             let breaker = (room(provider) > 0).then(|| Attempt::begin(link.breaker(kind)).ok());
             let Some(breaker) = breaker.flatten() else {
@@ -159,6 +204,7 @@ impl PaymentWorker {
             admitted.push(ProviderCall {
                 node: &self.node,
                 keyring: &self.keyring,
+                gate: &self.gate,
                 gateway: link.gateway(),
                 other_shop: link.account().and_then(|it| it.other_shop),
                 provider,
@@ -170,6 +216,17 @@ impl PaymentWorker {
             });
         }
     }
+}
+
+/// Returns whether the order's next refund may be one that no person asked for: that of money which
+/// came too late, or that of a return which a timer has accepted.
+fn is_next_refund_automatic(rows: &ReadView, order: &Order) -> bool {
+    let Some(Call::Refund { capture }) = order.payment.next_call() else { return false };
+    refunds::unsent(order, capture).is_some_and(|refund| match refund.reason {
+        RefundReason::Unwanted => true,
+        RefundReason::Returned => rows.settings().return_after_ms.is_some(),
+        _ => false,
+    })
 }
 
 #[cfg(test)]

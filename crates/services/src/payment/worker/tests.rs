@@ -86,6 +86,7 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
     ProviderCall {
         node,
         keyring,
+        gate: &runner.gate,
         gateway,
         other_shop: None,
         provider,

@@ -1,0 +1,144 @@
+//! Reopening a shop after a restore or a recovery.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+
+/// What a reopening would do, and what stands in its way.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = ReopeningPlan)]
+pub struct PlanBody {
+    /// Always `reopening_plan`.
+    #[schema(example = "reopening_plan")]
+    pub object: Cow<'static, str>,
+    /// The time that the data was restored to; `null` if the shop is open, so that nothing is to be done.
+    #[schema(example = "2026-12-01T09:30:00.000Z")]
+    pub restored_to: Option<String>,
+    /// The sales that the restore paused, and that would be resumed.
+    pub sales: Vec<StoppedSale>,
+    /// The products and variants that the restore withdrew, and that would be offered again.
+    pub products: Vec<StoppedProduct>,
+    /// The draws that may already have been drawn in the lost time.
+    pub draws: Vec<DoubtfulDraw>,
+    /// The payments that a provider holds, and that have no order.
+    pub unknown_payments: Vec<UnknownPayment>,
+    /// What the bucket has beyond the restored point; `null` if there is no bucket, or it does not answer.
+    pub later_changes: Option<LaterChanges>,
+    /// Why the reopening needs `force`.
+    pub obstacles: Vec<Obstacle>,
+    /// What the operator should know besides.
+    #[schema(example = json!([]))]
+    pub warnings: Vec<String>,
+}
+
+/// A sale that a restore has paused.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct StoppedSale {
+    /// The sale.
+    pub sale_id: String,
+    /// Its title.
+    pub title: String,
+}
+
+/// A product or variant that a restore has withdrawn.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct StoppedProduct {
+    /// The product or variant.
+    pub product_id: String,
+    /// Its name, with the options of a variant.
+    #[schema(example = "Lamp")]
+    pub name: String,
+}
+
+/// A draw that was due in the lost time, and has no result in the restored data.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct DoubtfulDraw {
+    /// Its sale.
+    pub sale_id: String,
+    /// The title of the sale.
+    pub title: String,
+    /// How many entries the restored data has.
+    #[schema(example = 120)]
+    pub entries: u32,
+    /// Whether no entry can be missing. Drawing it again then gives the same order of entrants.
+    pub same_result: bool,
+}
+
+/// Money of a buyer whose order was lost.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct UnknownPayment {
+    /// `stripe` or `toss`. Later releases may add others.
+    #[schema(example = "stripe")]
+    pub provider: Cow<'static, str>,
+    /// The provider's id for it.
+    #[schema(example = "pi_3Qx")]
+    pub provider_ref: String,
+    /// What has not been refunded.
+    pub amount: MoneyBody,
+    /// The buyer's e-mail address, if the provider has it.
+    pub email: Option<String>,
+}
+
+/// The changes that the bucket has, and the restored data lacks.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct LaterChanges {
+    /// The time of the latest one; `null` if there are none.
+    pub latest_at: Option<String>,
+    /// How many are about orders or money, without those that the restore left out on purpose.
+    #[schema(example = 0)]
+    pub of_orders: u64,
+    /// Whether some could not be read.
+    pub has_unknown: bool,
+}
+
+/// A reason to reopen only by force.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ReopeningObstacle)]
+pub struct Obstacle {
+    /// `not_reconciled`, `provider_failed`, `unknown_payments` or `later_changes`. Later releases may add
+    /// others.
+    #[schema(example = "unknown_payments")]
+    pub code: Cow<'static, str>,
+    /// What is wrong, and what to do.
+    #[schema(example = "the payment pi_3Qx has no order")]
+    pub detail: String,
+}
+
+/// The operator's choices for a reopening.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[schema(example = json!({ "refund_unknown": true }))]
+pub struct NewReopening {
+    /// Refund the payments that have no order, and tell their buyers.
+    pub refund_unknown: bool,
+    /// Reopen in spite of obstacles.
+    pub force: bool,
+    /// The doubtful draws that may be drawn. The sales of the others stay paused and undrawn.
+    pub draw_sale_ids: Vec<String>,
+}
+
+/// What a reopening has done.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = Reopening)]
+pub struct ReopeningBody {
+    /// Always `reopening`.
+    #[schema(example = "reopening")]
+    pub object: Cow<'static, str>,
+    /// How many sales were resumed.
+    #[schema(example = 1)]
+    pub resumed_sales: u64,
+    /// How many products and variants are on offer again.
+    #[schema(example = 3)]
+    pub offered_products: u64,
+    /// How many payments without an order were refunded.
+    #[schema(example = 0)]
+    pub refunded_payments: u64,
+    /// The sales that stay paused and undrawn, until staff resume them.
+    pub held_sale_ids: Vec<String>,
+    /// What the operator should know.
+    #[schema(example = json!([]))]
+    pub warnings: Vec<String>,
+}

@@ -1,0 +1,168 @@
+//! What stands between a restored shop and its reopening.
+
+use std::sync::Arc;
+
+use firstcome_api_types::reconciliation::day_text;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::draw::row::Draw;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::product::Product;
+use firstcome_domain::restore::lost_time::Stopped;
+use firstcome_domain::restore::{RestorePoint, Restored};
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Millis, View as _};
+use firstcome_storage::query::ReadView;
+
+use super::later::LaterChanges;
+use crate::payment::UnknownPayment;
+
+/// A reason to reopen only by force.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Obstacle {
+    /// A stable name for programs.
+    pub code: &'static str,
+    /// What is wrong and what to do, as a sentence without its full stop.
+    pub detail: String,
+}
+
+/// A draw that was due in the lost time, and has no result in the restored data.
+pub struct DoubtfulDraw {
+    /// The whole sale.
+    pub sale: Arc<Sale>,
+    /// How many entries the restored data has.
+    pub entries: u32,
+    /// Whether the restored data has its final list of entries, so that it gives the same winners again.
+    pub is_list_final: bool,
+}
+
+/// All that was found about a restored shop.
+pub struct Findings {
+    /// The log time that the data was restored to.
+    pub restored_to: Millis,
+    pub(super) point: RestorePoint,
+    /// The sales that the restore paused, and that can be resumed.
+    pub sales: Vec<Arc<Sale>>,
+    /// The products and variants that the restore withdrew, parents first.
+    pub products: Vec<Arc<Product>>,
+    /// The draws among `sales` that may already have been drawn.
+    pub draws: Vec<DoubtfulDraw>,
+    /// The payments that have no order.
+    pub unknown_payments: Vec<UnknownPayment>,
+    /// What the bucket has beyond the restored point; `None` if there is no bucket, or no answer.
+    pub later: Option<LaterChanges>,
+    /// The providers that could not be asked, or whose payments are not reconciled yet.
+    pub(super) unchecked: Vec<Obstacle>,
+    /// What the operator should know, although it does not keep the shop closed.
+    pub warnings: Vec<String>,
+}
+
+impl Findings {
+    /// Reads what the rows say at the log time `now`. Returns `None` unless the shop is on hold.
+    pub(super) fn of_rows(rows: &ReadView, now: Millis) -> Option<Self> {
+        let restored_to = rows.get::<Restored>(())?.to;
+        let unknown =
+            RestorePoint { base: None, lost_until: now, given_up_until: None, is_rehearsal: false };
+        let point = rows.get::<RestorePoint>(()).map_or(unknown, |it| *it);
+        let Stopped { sales, products } = Stopped::read(rows);
+        let sales = sales.into_iter().filter_map(|id| rows.get::<Sale>(id));
+        let products = products.into_iter().filter_map(|id| rows.get::<Product>(id));
+        let mut products: Vec<_> = products.filter(|it| it.discontinued).collect();
+        products.sort_by_key(|it| it.extra.parent.is_some());
+        Some(Self {
+            restored_to,
+            point,
+            sales: sales.filter(|it| it.paused && !it.is_over(now)).collect(),
+            products,
+            draws: Vec::new(),
+            unknown_payments: Vec::new(),
+            later: None,
+            unchecked: Vec::new(),
+            warnings: Vec::new(),
+        })
+    }
+
+    /// Records what the bucket has. The lost time lasts at least until its latest change.
+    pub(super) fn set_later(&mut self, later: LaterChanges) {
+        self.point.lost_until = self.point.lost_until.max(later.until.unwrap_or_default());
+        self.later = Some(later);
+    }
+
+    /// Finds the draws that were due in the lost time.
+    pub(super) fn find_draws(&mut self, rows: &ReadView) {
+        let doubtful = |sale: &Arc<Sale>| {
+            sale.extra
+                .admission
+                .draw
+                .as_ref()
+                .filter(|_| sale.opens_at <= self.point.lost_until)?;
+            let lists: Vec<_> = sale.sales_with_stock().map(|id| rows.get::<Draw>(id)).collect();
+            let is_drawn = lists.iter().flatten().any(|it| it.randomness.is_some());
+            (!is_drawn).then(|| DoubtfulDraw {
+                sale: Arc::clone(sale),
+                entries: lists.iter().flatten().map(|it| it.entries).sum(),
+                // A list closes at the opening, and the data has everything until the restored time.
+                is_list_final: sale.opens_at <= self.restored_to,
+            })
+        };
+        self.draws = self.sales.iter().filter_map(doubtful).collect();
+    }
+
+    /// Returns every reason to reopen only by force.
+    pub fn obstacles(&self) -> Vec<Obstacle> {
+        let unknown = Obstacle::unknown_payments(&self.unknown_payments);
+        self.unchecked
+            .iter()
+            .cloned()
+            .chain(unknown)
+            .chain(self.later.and_then(Obstacle::later))
+            .collect()
+    }
+}
+
+impl Obstacle {
+    /// The code of the obstacle that `--refund-unknown` removes.
+    pub const UNKNOWN_PAYMENTS: &'static str = "unknown_payments";
+
+    pub(super) fn not_reconciled(provider: Provider, day: u32) -> Self {
+        let (provider, day) = (provider.as_str(), day_text(day));
+        let detail = format!(
+            "the payments of {day} are not reconciled with {provider} yet: try again soon, or force it \
+             if the leader's log says that {provider} does not answer"
+        );
+        Self { code: "not_reconciled", detail }
+    }
+
+    pub(super) fn provider_failed(provider: Provider, code: &str) -> Self {
+        let detail =
+            format!("{} cannot be asked for payments without an order ({code})", provider.as_str());
+        Self { code: "provider_failed", detail }
+    }
+
+    fn unknown_payments(payments: &[UnknownPayment]) -> Option<Self> {
+        let first = &payments.first()?.provider_ref;
+        let which = match payments.len() {
+            1 => format!("the payment {first} has"),
+            count => format!("{count} payments, such as {first}, have"),
+        };
+        let detail = format!(
+            "{which} no order, so units may be sold twice: see `firstcome reopen --dry-run`, and \
+             refund with `firstcome reopen --refund-unknown`"
+        );
+        Some(Self { code: Self::UNKNOWN_PAYMENTS, detail })
+    }
+
+    fn later(later: LaterChanges) -> Option<Self> {
+        let what = match later.of_orders {
+            0 if later.has_unknown => "changes that cannot be examined".to_owned(),
+            0 => return None,
+            1 => "a change of orders or money".to_owned(),
+            count => format!("{count} changes of orders or money"),
+        };
+        let detail = format!(
+            "the bucket goes on until {}, with {what} that this data lacks: stop the old hosts, and \
+             restore from the bucket again",
+            rfc3339::format(later.until?)
+        );
+        Some(Self { code: "later_changes", detail })
+    }
+}
