@@ -7,6 +7,7 @@ use firstcome_api_types::country::Country;
 use firstcome_domain::draw::Chain;
 use firstcome_http::BrowserTokens;
 use firstcome_secrets::password::pool::PasswordPool;
+use firstcome_services::alarm::DueAlarms;
 use firstcome_services::backup::Backups;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
@@ -97,6 +98,8 @@ pub struct ApiOptions {
     pub beacon_chain: Chain,
     /// Makes backups on this node.
     pub backups: Arc<Backups>,
+    /// Knows the answer of `/alarmz`.
+    pub due_alarms: Arc<DueAlarms>,
     /// This node's mailer, so that its status can be shown.
     pub mailer: Option<Arc<Mailer>>,
 }
@@ -149,6 +152,7 @@ impl Default for ApiOptions {
             webhooks: Arc::default(),
             beacon_chain: beacon::quicknet(),
             backups: Arc::default(),
+            due_alarms: Arc::default(),
             mailer: None,
         }
     }

@@ -30,7 +30,7 @@ pub(crate) const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwar
 const PROXY_HEADERS: [&str; 5] =
     ["forwarded", "via", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 /// Load balancers check these with HTTP/1.0 and without forwarding headers.
-const HEALTH_CHECKS: [&str; 2] = ["/livez", "/readyz"];
+const HEALTH_CHECKS: [&str; 3] = ["/livez", "/readyz", "/alarmz"];
 /// How long a sign is remembered: one `curl --http1.0` must not count forever.
 const MEMORY: Duration = Duration::from_hours(1);
 /// The number of values that [`style`] can return.

@@ -15,7 +15,7 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::session::SessionKind;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _};
+use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _, restore};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
@@ -175,6 +175,7 @@ impl Host for NodeHost {
             level: rows.level(),
             pay_within_seconds: rows.settings().pay_within_ms / 1000,
             settings: rows.get(()).unwrap_or_default(),
+            is_closed: self.app.node.is_stale() || restore::is_on_hold(rows),
         });
         read.ok()
     }

@@ -18,7 +18,8 @@ use crate::server::challenge;
 /// The paths that monitoring asks for.
 const LIVE: &str = "/livez";
 const READY: &str = "/readyz";
-const HEALTH: [&str; 3] = [LIVE, READY, "/metrics"];
+const ALARMS: &str = "/alarmz";
+const HEALTH: [&str; 4] = [LIVE, READY, ALARMS, "/metrics"];
 
 /// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
 /// for its peers from one that hangs.
@@ -110,10 +111,10 @@ pub(crate) fn is_health(path: &str) -> bool {
     HEALTH.contains(&path)
 }
 
-/// Checks whether the path is the liveness or readiness probe. Unlike metrics, these cost almost
-/// nothing.
+/// Checks whether the path is that of a probe for liveness, readiness or alarms. Unlike metrics, these
+/// cost almost nothing.
 pub(crate) fn is_probe(path: &str) -> bool {
-    path == LIVE || path == READY
+    [LIVE, READY, ALARMS].contains(&path)
 }
 
 /// Builds the refusal of a node that is full or starting. A browser gets a self-contained page,

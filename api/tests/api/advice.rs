@@ -98,6 +98,7 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
         "seller: legal_name address email phone registration",
         "legal_pages: terms privacy returns",
         "second_factor: second_factor",
+        "master_key: key_copy",
     ];
     assert_eq!(missing(&site).await, [&on_nodes[..], &in_rows].concat());
 
@@ -110,7 +111,7 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
     change(&site, "/v1/shop", "/v1/admin/shop", profile).await;
     let settings = "/v1/admin/settings";
     change(&site, settings, settings, json!({ "ship_after_seconds": 60 })).await;
-    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[5]];
+    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[5], in_rows[6]];
     assert_eq!(missing(&site).await, [&on_nodes[..], &left].concat());
     let transfer = json!({ "payment_instructions": "IBAN DE02 1203 0000 0000 2020 51" });
     change(&site, "/v1/shop", "/v1/admin/shop", transfer).await;

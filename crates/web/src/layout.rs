@@ -6,7 +6,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
-use crate::{assets, console, picture, store, url};
+use crate::{assets, closed, console, picture, store, url};
 
 /// Renders the complete HTML document for a page, in the layout of the storefront or the console.
 pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
@@ -45,7 +45,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                         p #offline role="status" hidden { (text!(v, "layout-offline")) }
                     }
                 }
-                main #main tabindex="-1" { (shown.body) }
+                main #main tabindex="-1" { (closed::note(v)) (shown.body) }
                 @if !is_console && !is_embedded { (store::legal::footer(v)) }
             }
         }

@@ -13,6 +13,7 @@ mod accent;
 mod assets;
 mod auth;
 mod bundle;
+mod closed;
 mod console;
 mod cookies;
 mod error;

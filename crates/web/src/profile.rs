@@ -31,6 +31,8 @@ pub(crate) struct Profile {
     pub(crate) level: Level,
     /// The time to pay, unless a sale has its own.
     pub(crate) pay_within_seconds: i64,
+    /// Whether the shop is closed, because its data was restored or is out of date.
+    pub(crate) is_closed: bool,
     /// For the console; `None` if no provider has a rate limit.
     pub(crate) provider_limit: Option<ProviderLimit>,
 }
@@ -88,18 +90,20 @@ pub(crate) struct ProfileSource {
 impl ProfileSource {
     pub(crate) fn new(host: Arc<dyn Host>) -> Self {
         let defaults = host.defaults();
-        let empty = with_defaults(ShopBody::default(), (Level::FIRST, 0), &defaults);
+        let empty = with_defaults(ShopBody::default(), (Level::FIRST, 0, false), &defaults);
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 
     /// Returns the shop's current profile on this node, or the last known one if it cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
-        let Some(ShopState { shop, level, pay_within_seconds, settings }) = self.host.shop() else {
+        let Some(ShopState { shop, level, pay_within_seconds, settings, is_closed }) =
+            self.host.shop()
+        else {
             return latest;
         };
-        let (cluster, shown) = ((level, pay_within_seconds), &latest.details);
-        let is_known = cluster == (latest.level, latest.pay_within_seconds)
+        let (cluster, shown) = ((level, pay_within_seconds, is_closed), &latest.details);
+        let is_known = cluster == (latest.level, latest.pay_within_seconds, latest.is_closed)
             && shown.plus_tax == (settings.is_checkout_external && settings.adds_external_tax)
             && (shop.row.version, settings.code_login, settings.show_customers)
                 == (shown.version, shown.code_login, shown.show_customers);
@@ -114,7 +118,7 @@ impl ProfileSource {
 
 fn with_defaults(
     details: ShopBody,
-    (level, pay_within_seconds): (Level, i64),
+    (level, pay_within_seconds, is_closed): (Level, i64, bool),
     defaults: &ShopDefaults,
 ) -> Arc<Profile> {
     let country = details.country.as_ref().and_then(|code| code.parse().ok());
@@ -128,6 +132,7 @@ fn with_defaults(
         details,
         level,
         pay_within_seconds,
+        is_closed,
         provider_limit: ProviderLimit::tightest(&defaults.provider_rates),
     })
 }

@@ -14,8 +14,8 @@ use crate::page::Page;
 use crate::store::loser;
 use crate::visit::Visit;
 use crate::{
-    Pages, assets, auth, console, intent, language, layout, other_name, response, retry_form,
-    sealed_form, setup, store, url,
+    Pages, assets, auth, closed, console, intent, language, layout, other_name, response,
+    retry_form, sealed_form, setup, store, url,
 };
 
 /// The longest that a page waits for the API.
@@ -178,6 +178,7 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
     let parts: Vec<&str> = path.split('/').collect();
     let is_form = v.method() == Method::POST;
     match (is_form, parts.as_slice()) {
+        (_, parts) if v.shop.is_closed && closed::hides(parts) => Ok(closed::page(v)),
         (false, ["login"]) => Ok(auth::login_page(v, None)),
         (false, ["login", "code" | "code-session"]) => Ok(auth::code::reopened(v)),
         (false, ["login", "check"]) => Ok(auth::cookie_check::page(v)),

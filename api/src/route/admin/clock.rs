@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::time::Advance;
 use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::test_clock::AHEAD_MAX_MS;
-use firstcome_domain::{Action, View, field};
+use firstcome_domain::{Action, field, restore};
 use tokio::time::Instant;
 
 use crate::pipeline::call::Call;
@@ -40,7 +40,7 @@ async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     let wanted = if reply.replayed { call.now() } else { wanted };
     // Respond when everything that became due is done, so that the next request sees it.
     let is_pending = || {
-        let next_due = call.app.node.read(View::next_due)?;
+        let next_due = call.app.node.read(|rows| restore::next_timer(rows))?;
         Ok::<_, Problem>(call.now() < wanted || next_due.is_some_and(|at| at <= wanted))
     };
     let deadline = Instant::now() + PATIENCE;

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use firstcome_api_types::empty::EmptyBody;
-use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
+use firstcome_api_types::keyring::{KeyCopyBody, KeyCopyProof, KeyringBody, RotationRequest};
 use firstcome_api_types::op;
-use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
+use firstcome_domain::command::{
+    ClusterKeyAdd, KeyCopyConfirm, MasterVersionActivate, MasterVersionRetire,
+};
 use firstcome_domain::effect::{Effect, Mail, Work};
 use firstcome_domain::field;
 use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
@@ -18,7 +20,7 @@ use firstcome_raft::Reply;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
 
-use crate::openapi::spec::{Form, Parameter, parameter};
+use crate::openapi::spec::{Form, MasterKey, Parameter, parameter};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
@@ -34,6 +36,11 @@ routes! {
     /// Returns the versions of the master key and the keys of the cluster, with what each is used
     /// for.
     get_keyring => get;
+
+    with { tag: "staff: keys", permission: ClusterAdmin, budget: Admin }
+
+    /// Checks that a copy of the master key has its active version, and records that for the checklist.
+    check_key_copy { master_key: MasterKey::Accepted, status: 200 } => check_copy;
 
     with { tag: "staff: keys", permission: KeysRotate, budget: Admin, body_optional: true }
 
@@ -71,6 +78,18 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     }
     let shown = call.shown(&KeyringBody::of(&read.value, &users), read.revision)?;
     Ok(shown.tagged(read.value.row.version))
+}
+
+async fn check_copy(call: Call) -> Result<ApiResponse, Problem> {
+    let KeyCopyProof { checks } = call.json()?;
+    let active = call.app.keys.signer().ok_or_else(|| Problem::new(Code::Internal))?;
+    let version = active.number;
+    if !checks.contains(&hex::encode(active.check(KeyCopyProof::LABEL))) {
+        let why = format!("lacks version {version} of the master key: save the key file again");
+        return Err(Problem::field("/checks", "invalid", why));
+    }
+    let reply = call.propose(Action::KeyCopyConfirm(KeyCopyConfirm { version })).await?;
+    call.wrote(&KeyCopyBody { object: "key_copy_check".into(), version }, &reply)
 }
 
 async fn rotate(call: Call) -> Result<ApiResponse, Problem> {

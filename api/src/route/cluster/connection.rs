@@ -9,7 +9,7 @@ use firstcome_api_types::op;
 use firstcome_domain::Action;
 use firstcome_domain::connection::Service;
 use firstcome_raft::Reply;
-use firstcome_services::connection::{ChangeError, Connections, Invalid, TestFailure};
+use firstcome_services::connection::{ChangeError, Connections, Invalid, Prepared, TestFailure};
 
 use super::{CHANGE, READ, short_list};
 use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, parameter};
@@ -98,11 +98,12 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     if call.app.node.level() < service.since() {
         return Err(Problem::new(Code::FeatureUnavailable).member("level", service.since().0));
     }
-    let (command, left_behind) = Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
+    let Prepared { command, left_behind, warnings } =
+        Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
     let reply = decide(&call, Action::ConnectionSet(command)).await?;
     let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;
     let unrefundable_payments = left_behind.map(|count| count as u64);
-    call.wrote(&ConnectionBody { unrefundable_payments, ..body }, &reply)
+    call.wrote(&ConnectionBody { unrefundable_payments, warnings, ..body }, &reply)
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {

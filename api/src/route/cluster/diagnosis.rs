@@ -39,12 +39,13 @@ async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
     let (node, options) = (&call.app.node, &call.app.options);
-    let (cluster, disks, differences, findings, on_names) = tokio::join!(
+    let (cluster, disks, differences, findings, on_names, on_bucket) = tokio::join!(
         node.poll_members(),
         node.poll_disks(),
         connection::differences(node),
         Box::pin(names::check_now(&options.site, node)),
         Box::pin(names::advice(&options.site, node)),
+        Box::pin(options.backups.advice(node)),
     );
     let mut alarms = alarm::raised(node, &cluster, call.now());
     let mut advice = advice::on_cluster(&cluster);
@@ -53,7 +54,7 @@ async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
         alarm::apply_probe(&mut alarms, node, &findings);
         advice.extend(findings.advice);
     }
-    advice.extend(on_names.into_iter().chain(differences));
+    advice.extend(on_names.into_iter().chain(differences).chain(on_bucket));
     advice.extend(options.local_proxies.advice(&options.limits.trusted_proxies));
     let is_production = options.production;
     advice.extend(call.read_applied(|rows| advice::on_shop(rows, is_production))?.value);

@@ -1,55 +1,183 @@
-//! Clears the alarm of a cluster that was restored or recovered.
+//! Reopens a shop that was restored or recovered, and releases refunds that wait for the bucket.
 
-use firstcome_api_types::op;
-use firstcome_api_types::reconciliation::day_text;
-use firstcome_domain::Action;
-use firstcome_domain::command::EffectsRelease;
-use firstcome_domain::payment::Provider;
-use firstcome_services::payment::Reconciler;
+use std::time::Duration;
 
-use crate::openapi::spec::{Form, IfMatch, parameter};
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::reopening::{
+    DoubtfulDraw, LaterChanges, NewReopening, Obstacle, PlanBody, ReopeningBody, StoppedProduct,
+    StoppedSale, UnknownPayment,
+};
+use firstcome_api_types::variant::full_name;
+use firstcome_api_types::{op, rfc3339};
+use firstcome_domain::command::{ClusterChange, ClusterRequest, EffectsRelease};
+use firstcome_domain::{Action, Feature, Role, SaleId};
+use firstcome_raft::Reply;
+use firstcome_services::reopening::{Choices, Findings, Prepared, ReopenError, Reopening};
+
+use super::{CHANGE, rejected};
+use crate::openapi::spec::{Form, IfMatch, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
+/// A reopening uploads a backup, and may refund many payments.
+const TIME_MAX: Duration = Duration::from_mins(30);
+/// How long a request waits for the leader to reconcile the payments.
+const RECONCILE_TIME: Duration = Duration::from_secs(15);
+
 routes! {
-    with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
+    with { tag: "cluster", permission: ClusterAdmin, budget: Admin, time_max: TIME_MAX }
+
+    /// Asks the payment providers and the bucket, and returns what a reopening would do. Changes nothing.
+    get_reopening_plan { reads: Reads::None, codes: &[ClusterChangeRejected] } => plan;
 
     /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks
-    /// that are held.
+    /// that are held. It checks and claims the bucket as a reopening does, but resumes no sale or product.
     clear_restored_alarm {
         if_match: IfMatch::Unused,
-        query: &[parameter("force", Form::Flag, "Do not wait until payments are reconciled.")],
+        query: &[parameter("force", Form::Flag, "Open the shop in spite of the plan's obstacles.")],
         codes: &[ClusterChangeRejected],
     } => clear;
+
+    with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
+
+    /// Lets refunds that nobody asked for go out, although the bucket has not answered since the shop
+    /// started.
+    clear_refunds_alarm { if_match: IfMatch::Unused } => release_refunds;
+
+    with { status: 200, time_max: TIME_MAX, budget: Admin, ..CHANGE }
+
+    /// Opens the shop after a restore or a recovery, and resumes the sales and products that were
+    /// stopped. Does nothing if the shop is open.
+    reopen_shop => reopen;
+}
+
+fn reopening(call: &Call) -> Reopening<'_> {
+    let (app, options) = (&call.app, &call.app.options);
+    Reopening {
+        node: &app.node,
+        keys: &app.keys,
+        providers: &options.payments,
+        backups: &options.backups,
+    }
+}
+
+/// Inspects the shop, or returns `None` if it is open. Fails if its data is out of date.
+async fn inspect(call: &Call, patience: Duration) -> Result<Option<Findings>, Problem> {
+    if call.app.node.is_stale() {
+        let why = "the shop is closed because its data is out of date, so it must be restored or \
+                   recovered first: see `firstcome manual runbook/stale-data`";
+        return Err(rejected(why.to_owned()));
+    }
+    Ok(Box::pin(reopening(call).inspect(patience)).await?)
+}
+
+/// Checks the shop, claims its bucket, carries out the operator's choices, and releases the hold.
+async fn open(
+    call: &Call,
+    found: Option<Findings>,
+    choices: &Choices,
+) -> Result<(Prepared, Reply), Problem> {
+    let actor = call.caller()?.actor(Role::Admin);
+    let prepared = match found {
+        Some(found) => Box::pin(reopening(call).prepare(found, choices, actor)).await,
+        None => Ok(Prepared::default()),
+    };
+    let prepared = prepared.map_err(|error| match error {
+        ReopenError::Obstacles(all) => {
+            rejected(all.into_iter().map(|it| it.detail).collect::<Vec<_>>().join("; "))
+        }
+        ReopenError::Node(failure) => failure.into(),
+    })?;
+    prepared.warnings.iter().for_each(|warning| tracing::warn!("reopening: {warning}"));
+    let release = EffectsRelease { is_forced: choices.is_forced };
+    Ok((prepared, call.propose(Action::EffectsRelease(release)).await?))
 }
 
 async fn clear(call: Call) -> Result<ApiResponse, Problem> {
     let is_forced = call.query.typed("force", "true or false")?.unwrap_or(false);
-    if !is_forced {
-        require_reconciled(&call).await?;
-    }
-    let reply = call.propose(Action::EffectsRelease(EffectsRelease { is_forced })).await?;
+    let found = inspect(&call, Duration::ZERO).await?;
+    let (_, reply) = open(&call, found, &Choices { is_forced, ..Choices::default() }).await?;
     call.wrote(&(), &reply)
 }
 
-/// Fails if a configured payment provider still has days to reconcile after a restore. It is
-/// checked here because `decide` does not know which providers are configured.
-async fn require_reconciled(call: &Call) -> Result<(), Problem> {
-    let (providers, now) = (&call.app.options.payments, call.now());
-    for provider in [Provider::Toss, Provider::Stripe] {
-        if !providers.offers(provider) {
-            continue;
-        }
-        let owed = call.read_current(|rows| Reconciler::owed_after_restore(rows, provider, now));
-        if let Some(day) = owed.await?.value.first() {
-            let (provider, day) = (provider.as_str(), day_text(*day));
-            return Err(Problem::new(Code::ClusterChangeRejected).detail(format!(
-                "the payments of {day} are not reconciled with {provider} yet: try again soon, or \
-                 force it if the leader's log says that {provider} does not answer"
-            )));
-        }
+async fn reopen(call: Call) -> Result<ApiResponse, Problem> {
+    let NewReopening { refund_unknown, force, draw_sale_ids } = call.json()?;
+    if refund_unknown && !call.app.node.level().has(Feature::Reopening) {
+        return Err(
+            Problem::new(Code::FeatureUnavailable).member("level", Feature::Reopening.level().0)
+        );
     }
-    Ok(())
+    let draws = draw_sale_ids.iter().map(|id| id.parse::<SaleId>()).collect::<Result<_, _>>();
+    let draws =
+        draws.map_err(|_| Problem::field("/draw_sale_ids", "invalid", "must be ids of sales"))?;
+    let choices =
+        Choices { is_forced: force, refunds_unknown: refund_unknown, resumes: true, draws };
+    let (done, reply) = open(&call, inspect(&call, RECONCILE_TIME).await?, &choices).await?;
+    call.await_applied(&reply).await?;
+    let body = ReopeningBody {
+        object: "reopening".into(),
+        resumed_sales: done.resumed.len() as u64,
+        offered_products: done.offered.len() as u64,
+        refunded_payments: done.refunded,
+        held_sale_ids: done.held.iter().map(ToString::to_string).collect(),
+        warnings: done.warnings,
+    };
+    call.wrote(&body, &reply)
+}
+
+async fn plan(call: Call) -> Result<ApiResponse, Problem> {
+    let body = inspect(&call, RECONCILE_TIME).await?.map(plan_body).unwrap_or_default();
+    ApiResponse::json(call.route, &PlanBody { object: "reopening_plan".into(), ..body })
+}
+
+fn plan_body(found: Findings) -> PlanBody {
+    let obstacles = found.obstacles().into_iter();
+    let sales = found
+        .sales
+        .iter()
+        .map(|it| StoppedSale { sale_id: it.id.to_string(), title: it.title.clone() });
+    let products = found.products.iter().map(|it| StoppedProduct {
+        product_id: it.id.to_string(),
+        name: full_name(&it.name, &it.extra.options),
+    });
+    let draws = found.draws.iter().map(|it| DoubtfulDraw {
+        sale_id: it.sale.id.to_string(),
+        title: it.sale.title.clone(),
+        entries: it.entries,
+        same_result: it.is_list_final,
+    });
+    let payments = found.unknown_payments.into_iter().map(|it| UnknownPayment {
+        provider: it.provider.as_str().into(),
+        provider_ref: it.provider_ref,
+        amount: MoneyBody::of(it.kept.amount, it.kept.currency),
+        email: it.email,
+    });
+    PlanBody {
+        restored_to: Some(rfc3339::format(found.restored_to)),
+        sales: sales.collect(),
+        products: products.collect(),
+        draws: draws.collect(),
+        unknown_payments: payments.collect(),
+        later_changes: found.later.map(|it| LaterChanges {
+            latest_at: it.until.map(rfc3339::format),
+            of_orders: it.of_orders,
+            has_unknown: it.has_unknown,
+        }),
+        obstacles: obstacles
+            .map(|it| Obstacle { code: it.code.into(), detail: it.detail })
+            .collect(),
+        warnings: found.warnings,
+        ..PlanBody::default()
+    }
+}
+
+async fn release_refunds(call: Call) -> Result<ApiResponse, Problem> {
+    let release = Action::ClusterChange(ClusterChange { request: ClusterRequest::ReleaseRefunds });
+    let reply = call.propose(release).await?;
+    if !reply.replayed {
+        call.app.options.backups.gate().release_refunds(&call.app.node);
+    }
+    call.wrote(&(), &reply)
 }

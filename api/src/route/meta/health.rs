@@ -26,6 +26,9 @@ routes! {
     /// Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.
     ready { codes: &[NotReady] } => ready;
 
+    /// Responds with 503 while an alarm has lasted long enough to be mailed, and gives no details.
+    alarm_free { codes: &[NotReady] } => alarm_free;
+
     /// Returns metrics as Prometheus text.
     metrics { codes: &[NotFound] } => metrics;
 }
@@ -46,6 +49,13 @@ async fn ready(call: Call) -> Result<ApiResponse, Problem> {
     } else {
         Err(Problem::new(Code::NotReady).member("failing", failing))
     }
+}
+
+async fn alarm_free(call: Call) -> Result<ApiResponse, Problem> {
+    if call.app.options.due_alarms.exist() {
+        return Err(Problem::new(Code::NotReady).detail("The shop needs its admins."));
+    }
+    ApiResponse::json(call.route, &HealthBody { status: "ok".into(), warnings: Vec::new() })
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {

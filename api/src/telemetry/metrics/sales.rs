@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use firstcome_domain::sale::variant;
 use firstcome_domain::stock::{Pool, PoolId};
-use firstcome_domain::{Millis, View as _};
+use firstcome_domain::{Millis, View as _, restore};
 use firstcome_storage::query::{Direction, ReadView};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
@@ -43,7 +43,8 @@ pub(crate) fn register_stock(rows: &ReadView, now: Millis, registry: &mut Regist
 /// Registers how overdue the oldest unhandled deadline is, such as an unpaid order that should have
 /// expired or a sale that should have opened.
 pub(crate) fn register_lateness(rows: &ReadView, now: Millis, registry: &mut Registry) {
-    let late = rows.next_due().map_or(0, |due| now.get().saturating_sub(due.get()).max(0));
+    let late =
+        restore::next_timer(rows).map_or(0, |due| now.get().saturating_sub(due.get()).max(0));
     let late = Duration::from_millis(late.unsigned_abs()).as_secs_f64();
     let help = "Age of the oldest deadline that has passed and was not handled yet";
     registry.register("deadline_lateness_seconds", help, ConstGauge::new(late));

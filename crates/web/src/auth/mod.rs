@@ -84,7 +84,7 @@ pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
         p { a href="/password" { (text!(v, "auth-forgot-password")) } }
     };
     let wants_password = next.starts_with("/console") || retry_form::has_password(v);
-    match (v.shop.details.code_login, wants_password) {
+    match (v.shop.details.code_login && !v.shop.is_closed, wants_password) {
         (true, false) => {
             let folded = html! { details { summary { (text!(v, "auth-with-password")) } (form) } };
             (text!(v, "ready-log-in"), html! { (code::address_form(v, next)) (folded) })

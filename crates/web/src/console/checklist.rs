@@ -133,6 +133,10 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
             text!(v, "console-checklist-one-per-person"),
             link("/console/settings", text!(v, "checklist-edit-settings")),
         ),
+        "master_key" => (
+            text!(v, "checklist-master-key"),
+            link("/manual/operate/backup#encryption-and-keys", text!(v, "console-help-steps")),
+        ),
         other => (word(v, other), html! {}),
     }
 }
@@ -153,6 +157,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "held" => text!(v, "checklist-mail-held"),
         "schedule" => text!(v, "checklist-no-backups"),
         "bucket" => text!(v, "checklist-no-bucket"),
+        "key_copy" => text!(v, "checklist-no-key-copy"),
         "url" => text!(v, "checklist-no-url"),
         "time_zone" => text!(v, "checklist-no-time-zone"),
         "tax_basis_points" => text!(v, "checklist-no-tax"),

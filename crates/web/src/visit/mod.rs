@@ -202,15 +202,16 @@ impl Visit {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }
 
-    /// Returns the key under which this page is cached if it is public, or `None` for a POST or a
-    /// request with an access code. Ignores unknown query parameters, which links from other sites
-    /// add.
+    /// Returns the key under which this page is cached if it is public, or `None` for a POST, a
+    /// request with an access code, or a closed shop. Ignores unknown query parameters, which links
+    /// from other sites add.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
         let takes_query = !url::ignores_query(self.path());
         let known = ["q", "cursor", "variant"];
         let known = known.map(|name| self.query_param(name).filter(|_| takes_query));
         let version = self.shop.details.version;
-        let is_shared = self.method != Method::POST && self.access_code().is_none();
+        let is_shared =
+            self.method != Method::POST && self.access_code().is_none() && !self.shop.is_closed;
         is_shared.then(|| (self.path().to_owned(), known, self.locale, version))
     }
 

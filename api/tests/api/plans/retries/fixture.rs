@@ -225,6 +225,10 @@ impl Fixture {
         };
         let is_code = |word: &&str| word.len() == 8 && word.parse::<u32>().is_ok();
         match operation {
+            "check_key_copy" => {
+                let checks = site.keys.checks(firstcome_api_types::keyring::KeyCopyProof::LABEL);
+                body["checks"] = checks.iter().map(|it| hex::encode(it.check)).collect();
+            }
             "issue_token" => body["user_id"] = signed_up(site, KIM).await["id"].take(),
             "sign_up" => body["verification_token"] = verified(site, KIM).await.into(),
             "log_in_with_code" => body["code"] = mailed("/v1/auth/sign-in-codes", is_code).await,

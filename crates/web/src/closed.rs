@@ -1,0 +1,48 @@
+//! What buyers see while the shop is closed, because its data was restored or is out of date. Its
+//! stock may be wrong then, and it sends them no mail, so no page shows stock or promises a code.
+
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::page::{HtmlPage, Page};
+use crate::visit::Visit;
+
+/// How often the notice reloads itself, so that it ends with the closure.
+const REFRESH_SECONDS: u32 = 30;
+
+/// Returns whether the page at this path shows stock, or has a code or a link mailed.
+pub(crate) fn hides(parts: &[&str]) -> bool {
+    matches!(
+        parts,
+        ["" | "wishlist" | "sign-up" | "password"]
+            | ["sales" | "products", _]
+            | ["sales" | "products", _, "embed" | "ready"]
+            | ["login" | "withdrawal", "code"]
+            | ["account", "email"]
+    )
+}
+
+/// Returns the page that takes the place of those.
+pub(crate) fn page(v: &Visit) -> Page {
+    let title = text!(v, "closed-title");
+    let body = html! {
+        div.notice {
+            h1 { (title) }
+            p { (text!(v, "closed-text")) }
+            p { a href="/orders" { (text!(v, "common-my-orders")) } }
+        }
+    };
+    Page::Html(HtmlPage { refresh_seconds: Some(REFRESH_SECONDS), ..HtmlPage::new(title, body) })
+}
+
+/// Renders the note above the other pages of the storefront, which is empty while the shop is open.
+pub(crate) fn note(v: &Visit) -> Markup {
+    let is_due = v.shop.is_closed
+        && v.home() != "/console"
+        && !hides(&v.path().trim_matches('/').split('/').collect::<Vec<_>>());
+    html! {
+        @if is_due {
+            div.waiting role="status" { p { strong { (text!(v, "closed-title")) } } p { (text!(v, "closed-text")) } }
+        }
+    }
+}
