@@ -24,7 +24,7 @@ const BUYER = "lena@example.com";
 const SETTINGS = [`tls.acme.url=https://${OUTSIDE}:14000/dir`, "beacon.relays=", "backup.every=5s", "disk.low=128MiB"];
 const INIT = `firstcome init --url ${SHOP.url} --address 10.77.0.1 --accept-acme-terms --set ${SETTINGS.join(" --set ")}`;
 const NEW_HOSTS = [4, 5, 6];
-const RESTORE = "firstcome init --from /root/shop.backup --key-file /root/master.key --address 10.77.0.4 --connections keep";
+const RESTORE = "firstcome init --key-id id --secret-file /root/s3.secret --key-file /root/master.key --address 10.77.0.4 --connections keep";
 /** How long an alarm that a restart could raise must last before it is mailed. */
 const RESTART_TIME_MS = 120_000;
 /** Renewed after 80 s: later than the restore and the change of DNS, and before the last wait ends. */
@@ -152,8 +152,8 @@ async function ownerConnects(world) {
   const stripeUrl = `https://${OUTSIDE}:${await expose(new URL(stripe.url).port)}`;
   await hosts[1].run(`firstcome connection set stripe --client-key pk_test_1 --secret-file - --api-url ${stripeUrl}`, "sk_test_1\n");
   await until("the bucket is created", () => bucket.request("", "-X PUT -w %{http_code}"));
-  const bucketUrl = `https://${OUTSIDE}:${await expose(bucket.port)}/shop/eu`;
-  await hosts[2].run(`firstcome connection set backup --bucket-url ${bucketUrl} --key-id id --secret-file -`, "secret\n");
+  world.bucketUrl = `https://${OUTSIDE}:${await expose(bucket.port)}/shop/eu`;
+  await hosts[2].run(`firstcome connection set backup --bucket-url ${world.bucketUrl} --key-id id --secret-file -`, "secret\n");
   await Promise.all([nextBackup(world, hosts, 0), ...hosts.map(logInAt)]);
   await until("the admin is told", () => relay.mails.some((mail) => mail.includes("The connection backup")));
 }
@@ -235,18 +235,17 @@ async function hostIsKilled(world) {
   world.killed = killed;
 }
 
-/** Downloads the newest backup of these hosts, and puts it on the first new host, with the saved key. */
-async function fetchBackup(world, hosts) {
-  const { file } = await nextBackup(world, hosts);
-  world.bucket.request(`/eu/${file}`, "-o shop.backup");
-  await world.newHosts[0].run("cat >/root/shop.backup", fs.readFileSync(`${SCRATCH}/shop.backup`));
+/** Waits for the next backup of these hosts, and puts the two saved keys on the first new host. */
+async function prepareRestore(world, hosts) {
+  await nextBackup(world, hosts);
+  await world.newHosts[0].run("umask 077; cat >/root/s3.secret", "secret\n");
   await world.newHosts[0].run("umask 077; base64 -d >/root/master.key", world.savedKey);
 }
 
 async function keepIsRefused(world, hosts) {
   const [host] = world.newHosts;
-  await fetchBackup(world, hosts);
-  await host.refuses(RESTORE, /this shop still answers: .*10\.77\.0\.[123]/);
+  await prepareRestore(world, hosts);
+  await host.refuses(`${RESTORE} --from ${world.bucketUrl}`, /this shop still answers: .*10\.77\.0\.[123]/);
   await host.run("test ! -e /etc/firstcome && test ! -e /var/lib/firstcome");
 }
 
@@ -283,7 +282,7 @@ async function authorityIsBack(world) {
 
 /** Two hosts are destroyed. The third stays cut off from all others, old and new, until its wait is over. */
 async function allHostsAreLost(world) {
-  await fetchBackup(world, world.hosts);
+  await prepareRestore(world, world.hosts);
   noOtherMail(world);
   for (const host of world.hosts) host.destroy();
   world.hosts = world.newHosts;
@@ -291,7 +290,7 @@ async function allHostsAreLost(world) {
 
 async function threeCommandsRestore(world) {
   const [first, ...others] = world.hosts;
-  const printed = await first.run(RESTORE);
+  const printed = await first.run(`${RESTORE} --from ${world.bucketUrl}`);
   assert.match(printed, /This host's node is n4.*The shop is closed/s);
   const tokens = tokensIn(printed);
   await others[0].run("firstcome join", tokens[0]);
@@ -303,14 +302,7 @@ async function threeCommandsRestore(world) {
 
 async function ownerReopens({ hosts: [host], sale }) {
   await logInAt(host);
-  await host.run("firstcome backup save /root/reopened.backup");
-  const today = new Date().toISOString().slice(0, 10);
-  assert.match(await host.run(`firstcome payment reconcile --day ${today} --provider stripe`), /no difference/);
-  await host.run(`firstcome product restock ${sale.product} --delta=-2 --reason "shipped before the restore"`);
-  assert.match(await host.run("firstcome alarm clear restored --yes"), /are released/);
-  await host.run(`firstcome product offer ${sale.product}`);
-  assert.match(await host.run("firstcome sale list"), /paused/);
-  await host.run(`firstcome sale resume ${sale.id}`);
+  assert.match(await host.run("firstcome reopen --yes"), new RegExp(`The bucket has nothing later.*to resume: ${sale.id}.*The shop is open`, "s"));
   await healthy(host);
 }
 

@@ -9,20 +9,15 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::support::bucket_shop::attempt;
 use crate::support::cluster::{free_ports, until};
 use crate::support::http::Request;
 use crate::support::new_shop::{PASSWORD, Started};
-use crate::support::process::{Running, code, firstcome, ok, run, stderr, stdout};
+use crate::support::process::{Running, code, firstcome, ok, stderr};
 use crate::support::relay::Relay;
 use crate::support::transcript::own_host;
 
 const ANN: &str = "--email ann@example.com --password-file password";
-
-/// Runs a CLI command in the folder `here`, and returns its exit code and all that it printed.
-fn attempt(here: &Path, line: &str) -> (i32, String) {
-    let output = run(here, &line.split(' ').collect::<Vec<_>>());
-    (code(&output), stdout(&output) + &stderr(&output))
-}
 
 /// Runs a CLI command that must succeed, and parses its output as JSON.
 fn json(here: &Path, line: &str) -> Value {

@@ -8,6 +8,7 @@ mod backup;
 mod backup_schedule;
 mod beacon;
 mod bench;
+mod bucket;
 mod catalogue;
 mod command_line;
 mod damage_sweep;

@@ -1,10 +1,12 @@
 //! Every page of `docs/runbook`, run on hosts of its own. `tests/runbook/rehearsal.sh` explains how.
 
 use std::fs;
-use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
+
+use firstcome_testing::s3::S3;
 
 use crate::support::transcript::{STAGING, Shell, Step, fits, own_network, steps};
 
@@ -59,6 +61,7 @@ pages! {
     draw_late,
     https,
     leader_changes,
+    lost_orders,
     mail_held,
     maintenance,
     majority_lost,
@@ -156,10 +159,12 @@ fn rehearse(name: &str) {
     let mocks = u32::from(network.parse::<Ipv4Addr>().expect("an address")) + 7;
     let folder = here.path().to_owned();
     listen((mocks.into(), 2525), move |stream| relay(stream, &folder));
-    listen((mocks.into(), 9000), bucket_and_provider);
+    listen((mocks.into(), 9000), provider);
+    let bucket = S3::start().expect("a port").url;
 
     let mut shell = Shell::open(here.path());
-    shell.check(&format!("NETWORK={network} PAGE='{file}'; source '{STAGING}/rehearsal.sh'"), "");
+    let variables = format!("NETWORK={network} PAGE='{file}' BUCKET={bucket}");
+    shell.check(&format!("{variables}; source '{STAGING}/rehearsal.sh'"), "");
     stage(&mut shell, first);
     for step in steps(&page) {
         if let Some((_, lines)) = hooks.next_if(|(start, _)| step.command.starts_with(start)) {
@@ -229,25 +234,10 @@ fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Serves one HTTP request, as an S3 bucket that discards every upload or as a Stripe account
-/// without payments.
-fn bucket_and_provider(mut stream: &TcpStream) -> io::Result<()> {
-    let mut reader = BufReader::new(stream);
-    let lines = reader.by_ref().lines().map_while(Result::ok);
-    let head: Vec<_> = lines.take_while(|it| !it.is_empty()).map(|it| it.to_lowercase()).collect();
-    let length = head.iter().find_map(|it| it.strip_prefix("content-length: ")?.parse().ok());
-    io::copy(&mut reader.take(length.unwrap_or(0)), &mut io::sink())?;
-    let xml = |root: &str, fields: &str| {
-        format!(r#"<{root} xmlns="http://s3.amazonaws.com/doc/2006-03-01/">{fields}</{root}>"#)
-    };
-    let body = match head.first().map_or("", String::as_str) {
-        it if it.contains(" /v1/") => r#"{"object": "list", "data": [], "has_more": false}"#.into(),
-        it if it.starts_with("get ") => xml("ListBucketResult", "<IsTruncated>false</IsTruncated>"),
-        it if it.contains("uploads") => {
-            xml("InitiateMultipartUploadResult", "<UploadId>1</UploadId>")
-        }
-        _ => xml("CompleteMultipartUploadResult", "<ETag>1</ETag>"),
-    };
-    let head = "HTTP/1.1 200 OK\r\nconnection: close\r\netag: \"1\"";
+/// Serves one HTTP request as a Stripe account without payments.
+fn provider(mut stream: &TcpStream) -> io::Result<()> {
+    BufReader::new(stream).lines().map_while(Result::ok).find(String::is_empty);
+    let body = r#"{"object": "list", "data": [], "has_more": false}"#;
+    let head = "HTTP/1.1 200 OK\r\nconnection: close";
     write!(stream, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }

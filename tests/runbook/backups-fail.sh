@@ -12,6 +12,4 @@ at 2
 for host in 1 2 3; do rm "h$host/backups" && mkdir -p "h$host/backups"; done
 
 # before: sudo firstcome connection set
-means https://s3.eu-west-1.amazonaws.com "http://$(address 7):9000"
-means AKIA... AKIAEXAMPLE
-(umask 077 && echo secret >s3.secret)
+has_bucket

@@ -10,7 +10,8 @@
 # made by the real `init --address` or `join`, but serves no browsers and orders no certificate.
 #
 # The test sets PAGE to the page's file, and NETWORK to a loopback address whose next seven are free.
-# At `address 7` it runs a mail relay on port 2525, and a bucket and a payment provider on port 9000.
+# At `address 7` it runs a mail relay on port 2525, and a payment provider on port 9000. BUCKET is the
+# URL of an empty bucket.
 # shellcheck disable=SC2034 # The scripts of the pages use these variables.
 
 ROOT=$PWD
@@ -157,10 +158,22 @@ three_hosts() {
 
 # What reopen.md does, and a purchase.
 reopen() {
-  await staff alarm clear restored --yes
-  staff product offer "$PRODUCT"
-  staff sale resume "$SALE"
+  await staff reopen --yes
   buy cat
+}
+
+# Lets the pages' bucket stand for that of the test.
+has_bucket() {
+  means https://s3.eu-west-1.amazonaws.com/my-bucket/shop "$BUCKET"
+  means AKIA... id
+  (umask 077 && echo secret >"$ROOT/s3.secret")
+}
+
+# Connects the shop to that bucket, and waits until it has a backup and the claim.
+connect_bucket() {
+  has_bucket
+  await with_key connection set backup --bucket-url "$BUCKET" --key-id id --secret-file "$ROOT/s3.secret"
+  await prints '\.claim<' curl --silent --noproxy '*' "$BUCKET/?list-type=2"
 }
 
 # The operator's tools.

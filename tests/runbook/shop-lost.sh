@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 three_hosts
-await staff backup save shop.backup
+connect_bucket
 cp h1/master.key .
 crash 1 2 3
 rm -r h1 h2 h3

@@ -1,4 +1,4 @@
-//! Scheduled backups to a real S3 server, `SeaweedFS`. Amazon's own client looks at the result.
+//! Backups and lost hosts with a real S3 server, `SeaweedFS`. Amazon's own client looks at the result.
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
@@ -10,7 +10,9 @@ use std::process::Stdio;
 use serde_json::json;
 
 use crate::install::{from_pypi, require};
+use crate::support::bucket_shop::{Host, World};
 use crate::support::cluster::{free_ports, until};
+use crate::support::lost_drop::lose_and_restore;
 use crate::support::process::{Running, code, firstcome, ok, program, run, stderr, stdout};
 use crate::support::serve::{SERVE, development_node, serving, terminate};
 
@@ -145,4 +147,35 @@ fn a_bucket_with_object_lock_gets_backups_of_several_parts_and_keeps_the_newest(
         stored.rsplit_once('-').and_then(|it| it.1.split_once("\" ")).expect("parts");
     assert!(parts != "1" && lock == "COMPLIANCE\n", "{stored}");
     ok(here, "backup verify newest");
+}
+
+/// Loses the shop's hosts at 20 moments, one after the other. `hosts` prepares each round.
+fn lose_twenty_times(first_seed: u64, hosts: impl Fn(&World, Host) -> Vec<Host>) {
+    let here = tempfile::tempdir().expect("a directory");
+    let (_weed, port) = seaweedfs(here.path());
+    let url = format!("http://127.0.0.1:{port}/shop");
+    let curl = |flags: &[&str]| {
+        let signed = "-sf --noproxy * --aws-sigv4 aws:amz:us-east-1:s3 --user id:secret \
+            -H x-amz-content-sha256:UNSIGNED-PAYLOAD";
+        let mut curl = program("curl", here.path(), &signed.split(' ').collect::<Vec<_>>());
+        Some(curl.args(flags).output().expect("curl")).filter(|it| code(it) == 0)
+    };
+    until("the bucket is created", || curl(&["-XPUT", &url]));
+    let world = World::new(&format!("{url}/eu"));
+    let mut host = world.found("");
+    world.connect_bucket(&host);
+    until("the bucket is claimed", || stdout(&curl(&[&url])?).find(".claim<"));
+    for seed in first_seed..first_seed + 20 {
+        host = lose_and_restore(&world, hosts(&world, host), seed);
+    }
+}
+
+#[test]
+fn every_paid_order_comes_back_whenever_the_only_host_is_lost() {
+    lose_twenty_times(100, |_, host| vec![host]);
+}
+
+#[test]
+fn every_paid_order_comes_back_whenever_three_hosts_are_lost_after_a_new_leader() {
+    lose_twenty_times(200, World::grow);
 }

@@ -11,12 +11,13 @@ use serde_json::Value;
 
 use super::consent::Consent;
 use super::doctor::alarms;
+use super::reopen;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
   firstcome alarm list
-  firstcome alarm clear restored      after a restore: opens the shop, and releases payments and mail")]
+  firstcome alarm clear restored      opens a restored shop as `reopen` does, but resumes no sale")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -31,9 +32,9 @@ enum Verb {
     /// End an alarm that does not end by itself.
     Clear {
         /// The alarm. All others end with their cause.
-        #[arg(value_parser = ["restored", "test_clock"])]
+        #[arg(value_parser = ["restored", "test_clock", "refunds_waiting"])]
         name: String,
-        /// Do not wait until payments are reconciled with their providers.
+        /// Open a restored shop in spite of what `firstcome reopen --dry-run` finds in the way.
         #[arg(long)]
         force: bool,
         #[command(flatten)]
@@ -49,6 +50,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Clear { name, consent, .. } if name == "test_clock" => {
             clear_test_clock(&client, &consent, format).await
         }
+        Verb::Clear { name, consent, .. } if name == "refunds_waiting" => {
+            release_refunds(&client, &consent, format).await
+        }
         Verb::Clear { consent, .. } if consent.dry_run => {
             let request = op::list_alarms();
             show(&client, request, format, |list: &List<Alarm>| {
@@ -62,7 +66,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             consent.confirm(
                 "Open the shop, and release the payments, mail and webhooks that are held?",
             )?;
-
+            let client = client.with_min_timeout(reopen::RESPONSE_TIME);
             let done = "payments, mail and webhooks are released\n";
             show(&client, op::clear_restored_alarm().query("force", force), format, |_: &Value| {
                 done.to_owned()
@@ -74,6 +78,24 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, request, format, |list: &List<Alarm>| alarms(&list.data)).await
         }
     }
+}
+
+async fn release_refunds(
+    client: &Client,
+    consent: &Consent,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    if consent.dry_run {
+        return show(client, op::list_alarms(), format, |list: &List<Alarm>| {
+            let is_raised = list.data.iter().any(|it| it.name == "refunds_waiting");
+            format!("would release {}\n", if is_raised { "the refunds" } else { "nothing" })
+        })
+        .await;
+    }
+    consent
+        .confirm("Are you sure that this shop was not restored and reopened on another host?")?;
+    let done = |_: &Value| "refunds are released\n".to_owned();
+    show(client, op::clear_refunds_alarm(), format, done).await
 }
 
 async fn clear_test_clock(

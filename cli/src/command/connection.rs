@@ -200,6 +200,7 @@ async fn set(
             .unrefundable_payments
             .map(|count| format!("payments that can no longer be refunded here: {count}"));
         lines.extend(left);
+        lines.extend(it.warnings.iter().map(|warning| format!("warning: {warning}")));
         lines.join("\n") + "\n"
     })
 }

@@ -16,6 +16,11 @@ pub(super) struct Consent {
 }
 
 impl Consent {
+    /// Returns whether questions are asked: there is a terminal, and `--yes` was not passed.
+    pub(super) fn asks(&self) -> bool {
+        !self.yes && io::stdin().is_terminal()
+    }
+
     /// Asks the user to confirm, and fails if they decline. Succeeds without asking with `--yes`,
     /// or without a terminal.
     pub(super) fn confirm(&self, question: &str) -> anyhow::Result<()> {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
 use firstcome_api_types::cluster::{ClusterBody, MemberBody};
-use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
+use firstcome_api_types::keyring::{KeyCopyBody, KeyCopyProof, KeyringBody, RotationRequest};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, show};
@@ -15,6 +15,7 @@ use firstcome_terminal::{credentials, output};
 use serde_json::{Value, json};
 
 use super::argument::signed;
+use crate::host::settings::KEY_FILE;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -23,6 +24,7 @@ Examples:
   export FIRSTCOME_MASTER_KEY_FILE=master.key
   firstcome keys add master.key        then copy it to every node, and restart them one by one
   firstcome keys status
+  firstcome keys check copy.key        checks the copy that you keep away from the hosts
   firstcome keys activate 2            once every node has version 2
   firstcome keys retire 1              once nothing needs version 1
   firstcome keys rotate access_token   replaces a key of the cluster itself; nobody is logged out
@@ -57,6 +59,12 @@ enum Verb {
         #[arg(long)]
         local: bool,
     },
+    /// Check that a saved copy of the key file can restore the shop's backups, and tick that off in the
+    /// checklist.
+    Check {
+        /// The copy, fetched from where you keep it.
+        file: PathBuf,
+    },
     /// Sign and seal with this version from now on; every node must have it.
     Activate {
         /// Number of the version.
@@ -81,6 +89,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match &args.verb {
         Verb::Init { file, if_missing } => init(file, *if_missing, format),
         Verb::Add { file } => add(file, format),
+        Verb::Check { file } => check(&args.remote, file, format).await,
         Verb::Status { local } => {
             let client = args.remote.client(Role::Admin)?;
             let cluster = client.send(op::get_cluster().local()).await?;
@@ -127,6 +136,29 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .await
         }
     }
+}
+
+/// Has the shop compare a copy of the master key with its own. The key itself is not sent.
+async fn check(remote: &Remote, file: &Path, format: Format) -> anyhow::Result<Exit> {
+    let keys = credentials::derive(&credentials::load(file)?)?;
+    // A host's key file lies beside its settings.
+    if file.canonicalize()?.with_file_name("cluster.toml").exists() && file.ends_with(KEY_FILE) {
+        let why = format!(
+            "{} is a host's own key file, which would be lost with it: check the copy that you keep elsewhere",
+            file.display()
+        );
+        return Err(ExitError::new(Exit::Refused, why).into());
+    }
+    let checks = keys.checks(KeyCopyProof::LABEL).iter().map(|it| hex::encode(it.check)).collect();
+    let done = |it: &KeyCopyBody| {
+        format!(
+            "{} has version {} of the master key, which new backups need\n",
+            file.display(),
+            it.version
+        )
+    };
+    show(&remote.operator_client()?, op::check_key_copy(&KeyCopyProof { checks }), format, done)
+        .await
 }
 
 /// Validates a key's name for use in a URL path: only lower-case letters and `_` are allowed.

@@ -47,6 +47,7 @@ mod product;
 mod recover;
 mod rehearse;
 pub(crate) mod remarks;
+mod reopen;
 mod sale;
 mod second_factor;
 mod serve;
@@ -200,6 +201,8 @@ enum Command {
     Backup(backup::Args),
     /// Continue with one node after a majority is lost for good.
     Recover(recover::Args),
+    /// Check a restored or recovered shop, and open it again.
+    Reopen(reopen::Args),
     /// Inspect the data directory of a stopped node.
     Inspect(inspect::Args),
     /// Sell out on three real nodes with the leader killed, and check units and money.
@@ -279,6 +282,7 @@ impl Cli {
             Command::Health(args) => wait(health::run(args, format)),
             Command::Backup(args) => wait(backup::run(args, json)),
             Command::Recover(args) => recover::run(args, json),
+            Command::Reopen(args) => wait(reopen::run(args, format)),
             Command::Inspect(args) => inspect::run(&args, json),
             Command::Demo(args) => wait(demo::run(args, json)),
             Command::Rehearse(args) => wait(rehearse::run(args, json)),

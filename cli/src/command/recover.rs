@@ -7,8 +7,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use firstcome_domain::command::RestoreSource;
 use firstcome_domain::restore::RestorePurpose;
+use firstcome_domain::{Millis, Revision};
 use firstcome_raft::{Peer, Survivor};
-use firstcome_services::after_restore::AfterRestore;
+use firstcome_services::after_restore::{AfterRestore, Origin};
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::{DataDir, Error};
@@ -115,7 +116,13 @@ fn apply(dir: &Path, own: &Peer, planned: &Survivor, json: bool) -> anyhow::Resu
     if examine(dir)? != *planned {
         return Err(refused("the data directory has changed meanwhile: plan again"));
     }
-    let mut after = AfterRestore::new(RestoreSource::Survivor, RestorePurpose::RealShop);
+    let origin = Origin {
+        incarnation: planned.identity.incarnation,
+        revision: Revision::new(planned.last),
+        now: Millis::new(rfc3339::now_ms()),
+        gives_up_the_rest: false,
+    };
+    let mut after = AfterRestore::new(RestoreSource::Survivor, RestorePurpose::RealShop, origin);
     firstcome_raft::recover(DataDir::open(dir)?, own, |rows| after.next(rows))
         .context("the recovery is not finished: fix the cause, and run it again")?;
     if json {

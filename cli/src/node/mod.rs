@@ -177,6 +177,7 @@ async fn serve(
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };
+    let backups = Arc::clone(&services.backups);
     let outside = Some(services.start(&mut workers, &node, &keys, &data_dir));
     let api = ApiOptions { browser_tokens: firstcome_web::browser_tokens, outside, ..api };
     let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api.clone());
@@ -195,7 +196,7 @@ async fn serve(
     let keyring = KeyLoader::new(node.clone(), &keys);
     let link = setup_link::Link::of(settings, scheme, api_address, launch.logs_json);
     let link = link.print_if_needed(node.clone(), KeyLoader::new(node.clone(), &keys));
-    let running = Running { node, keyring, server, browsers, workers, signals };
+    let running = Running { node, keyring, backups, server, browsers, workers, signals };
     tokio::select! {
         ended = running.until_stopped(settings, runtimes) => ended,
         never = link => match never {},

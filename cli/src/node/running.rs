@@ -1,8 +1,9 @@
 //! A running node and its graceful shutdown.
 //!
 //! Stop: fail `/readyz` and hand over leadership, serve on for `node.stop_grace`, stop the workers,
-//! close the REST port, finish in-flight requests, and close the files.
+//! close the REST port, finish in-flight requests, upload the end of the log, and close the files.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -10,6 +11,7 @@ use firstcome_config::settings::Settings;
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_services::Workers;
+use firstcome_services::backup::Backups;
 use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::listen::Server;
@@ -24,14 +26,15 @@ const DRAIN_LIMIT: Duration = Duration::from_secs(12);
 const LEAVE_LIMIT: Duration = Duration::from_secs(2);
 
 /// The node has this long to hand over leadership, save a checkpoint and close its files, before
-/// the process exits anyway. Together with [`DRAIN_LIMIT`] and `node.stop_grace` less than the 60 s
-/// that `deploy/` gives it before it is killed.
+/// the process exits anyway. Together with [`DRAIN_LIMIT`], the last upload and `node.stop_grace`,
+/// this is less than the 60 s that `deploy/` gives it before it is killed.
 const CLOSE_LIMIT: Duration = Duration::from_secs(25);
 
 /// The parts of a node that has started.
 pub(super) struct Running {
     pub(super) node: Node,
     pub(super) keyring: KeyLoader,
+    pub(super) backups: Arc<Backups>,
     pub(super) server: Server,
     pub(super) browsers: Option<Server>,
     pub(super) workers: Workers,
@@ -47,7 +50,8 @@ impl Running {
         settings: &Settings,
         runtimes: &Runtimes,
     ) -> anyhow::Result<Exit> {
-        let Self { node, keyring, mut server, mut browsers, mut workers, mut signals } = self;
+        let Self { node, keyring, backups, mut server, mut browsers, mut workers, mut signals } =
+            self;
         let asked_to_stop = async {
             signals.next().await;
             tracing::info!("stopping: finishing in-flight requests");
@@ -86,6 +90,7 @@ impl Running {
             ) {
                 tracing::warn!("requests did not finish within {DRAIN_LIMIT:?}");
             }
+            backups.flush(&node).await;
             let closing = runtimes.on_raft(async move { node.shutdown().await });
             tokio::time::timeout(CLOSE_LIMIT, closing).await.map_err(|_| not_closed())?
         };

@@ -28,6 +28,7 @@ impl KeyArgs {
 }
 
 /// The master key, if one was found.
+#[derive(Clone)]
 pub(crate) struct KeyFile(Option<Arc<Keys>>);
 
 impl KeyFile {
@@ -35,7 +36,7 @@ impl KeyFile {
         Self(Some(Arc::new(keys)))
     }
 
-    pub(super) fn keys(&self) -> Option<&Keys> {
+    pub(crate) fn keys(&self) -> Option<&Keys> {
         self.0.as_deref()
     }
 

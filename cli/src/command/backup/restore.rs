@@ -7,9 +7,9 @@ use firstcome_domain::command::{FeatureLevelRaise, RestoreSource};
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::restore::RestorePurpose;
-use firstcome_domain::{Action, Actor, Command, Feature, Role, View as _};
+use firstcome_domain::{Action, Actor, Command, Feature, Millis, Revision, Role, View as _};
 use firstcome_raft::{Peer, Restore, next_node_id};
-use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked, use_name};
+use firstcome_services::after_restore::{AfterRestore, Origin, Revocations, Revoked, use_name};
 use firstcome_services::application::has_admin;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
@@ -29,10 +29,9 @@ and payments, mail and webhooks are held. Next:
   1. Start this node, and take a new backup.
   2. On the other machines, one by one, with empty data directories: firstcome cluster join
      (on hosts that `init --address` or `join` set up: sudo firstcome join)
-  3. Compare with your payment provider, and correct the stock: firstcome payment reconcile
-     Record lost bank transfers, shipments and refunds again, or goods and money can go out twice.
-  4. firstcome alarm clear restored
-  5. firstcome product offer, firstcome sale resume
+  3. Log in, and record lost bank transfers, shipments and refunds again, or goods and money can go
+     out twice.
+  4. Compare with your payment provider, and open the shop: firstcome reopen
 See `firstcome manual runbook/reopen`.";
 
 /// What an operator must do where no archive does it.
@@ -137,7 +136,13 @@ impl Choices {
         let reapplied = restore.read(|rows| revocations.missing_in(rows))?;
         let purpose = self.purpose(&restore)?;
         let paused = restore.read(|rows| what_is_paused(purpose, rows))?;
-        let mut after = AfterRestore::new(RestoreSource::Backup, purpose);
+        let origin = Origin {
+            incarnation: source.head.incarnation,
+            revision: Revision::new(reached.index()),
+            now: Millis::new(firstcome_terminal::rfc3339::now_ms()),
+            gives_up_the_rest: source.accepts_loss,
+        };
+        let mut after = AfterRestore::new(RestoreSource::Backup, purpose, origin);
         let member = (source.head.cluster_uuid.as_str(), node_id);
         let had_admin = restore.read(has_admin)?;
         let (mut left, mut lost_admin) = (Revoked::default(), false);
@@ -273,7 +278,8 @@ fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<S
             format!("; if members were added since, restore with a --node-id above theirs, because this one takes {id}")
         });
         return vec![format!(
-            "without --archive, everything after {} is lost{more}",
+            "without {}, everything after {} is lost{more}",
+            source.name_of_log,
             rfc3339::format(reached.now)
         )];
     };

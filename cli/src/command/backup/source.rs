@@ -33,32 +33,61 @@ pub(crate) struct ArchiveArgs {
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
     /// Replay up to and including this time, such as 2026-12-01T09:30:00Z.
-    #[arg(long, value_name = "TIME", requires = "archive", value_parser = parse_instant)]
+    #[arg(long, value_name = "TIME", value_parser = parse_instant)]
     to_time: Option<Millis>,
     /// Replay up to and including this revision.
-    #[arg(long, value_name = "REVISION", requires = "archive", conflicts_with = "to_time")]
+    #[arg(long, value_name = "REVISION", conflicts_with = "to_time")]
     to_revision: Option<u64>,
     /// Go on although the archive has newer history that this backup does not lead to.
-    #[arg(long, requires = "archive")]
+    #[arg(long)]
     accept_loss: bool,
 }
 
 impl SourceArgs {
     pub(super) fn open(&self) -> anyhow::Result<Source> {
+        self.archive.require_archive()?;
         self.archive.extend(Source::of_backup(&self.file, self.key.load()?)?)
     }
 }
 
 impl ArchiveArgs {
-    /// Returns whether `--archive` was given.
-    pub(crate) const fn is_named(&self) -> bool {
-        self.archive.is_some()
+    /// Returns the directory of `--archive`, if it was given.
+    pub(crate) fn dir(&self) -> Option<&Path> {
+        self.archive.as_deref()
     }
 
-    /// Adds the log archive and the replay target to `source`, if `--archive` was given. A target
-    /// time or revision implies `--accept-loss`. Fails if the archive has no log for this backup.
-    pub(crate) fn extend(&self, mut source: Source) -> anyhow::Result<Source> {
-        let Some(dir) = &self.archive else { return Ok(source) };
+    /// Returns how far the log is replayed.
+    pub(crate) fn target(&self) -> RestoreTarget {
+        let named =
+            self.to_time.map(RestoreTarget::Time).or(self.to_revision.map(RestoreTarget::Revision));
+        named.unwrap_or(RestoreTarget::End)
+    }
+
+    /// Returns whether later changes may be left out. A target time or revision implies `--accept-loss`.
+    pub(crate) fn accepts_loss(&self) -> bool {
+        self.accept_loss || self.target() != RestoreTarget::End
+    }
+
+    /// Fails if a flag about the log is given without `--archive`.
+    pub(crate) fn require_archive(&self) -> Result<(), ExitError> {
+        if self.accepts_loss() && self.archive.is_none() {
+            let why = "--to-time, --to-revision and --accept-loss need --archive <DIR>";
+            return Err(ExitError::new(Exit::Usage, why));
+        }
+        Ok(())
+    }
+
+    /// Adds the log archive and the replay target to `source`, if `--archive` was given.
+    pub(crate) fn extend(&self, source: Source) -> anyhow::Result<Source> {
+        match &self.archive {
+            Some(dir) => self.extend_from(dir, source),
+            None => Ok(source),
+        }
+    }
+
+    /// Adds the log archive in `dir` and the replay target to `source`. Fails if the archive has no
+    /// log for this backup.
+    pub(crate) fn extend_from(&self, dir: &Path, mut source: Source) -> anyhow::Result<Source> {
         let BackupHeader { cluster_uuid, incarnation, .. } = &source.head;
         let cipher = source.key_file.cipher();
         let Some(archive) = Archive::open(dir, cluster_uuid, *incarnation, cipher.as_ref())? else {
@@ -68,11 +97,9 @@ impl ArchiveArgs {
                 dir.display()
             )));
         };
-        let target =
-            self.to_time.map(RestoreTarget::Time).or(self.to_revision.map(RestoreTarget::Revision));
-        source.target = target.unwrap_or(RestoreTarget::End);
+        source.target = self.target();
         source.archive = Some(archive);
-        source.accepts_loss = self.accept_loss || target.is_some();
+        source.accepts_loss = self.accepts_loss();
         Ok(source)
     }
 }
@@ -84,7 +111,9 @@ pub(crate) struct Source {
     pub(super) key_file: KeyFile,
     pub(crate) archive: Option<Archive>,
     pub(crate) target: RestoreTarget,
-    accepts_loss: bool,
+    pub(super) accepts_loss: bool,
+    /// What a warning calls the log, if there is none.
+    pub(crate) name_of_log: &'static str,
 }
 
 impl Source {
@@ -92,7 +121,15 @@ impl Source {
     pub(crate) fn of_backup(file: &Path, key_file: KeyFile) -> anyhow::Result<Self> {
         let head = head_of(file)?;
         let (file, target) = (file.to_owned(), RestoreTarget::End);
-        Ok(Self { file, head, key_file, archive: None, target, accepts_loss: false })
+        Ok(Self {
+            file,
+            head,
+            key_file,
+            archive: None,
+            target,
+            accepts_loss: false,
+            name_of_log: "--archive",
+        })
     }
 
     fn backup(&self) -> anyhow::Result<Backup> {
@@ -166,6 +203,15 @@ impl Source {
         finished
     }
 
+    /// Fails if the backup is encrypted, and does not match its checksum. A plain one is checked only
+    /// as it is restored.
+    pub(crate) fn require_intact(&self) -> anyhow::Result<()> {
+        match self.head.encrypted_with {
+            Some(_) => Ok(Backup::open(&self.file, None)?.check_sealed()?),
+            None => Ok(()),
+        }
+    }
+
     /// Verifies a backup without decrypting it: checks its checksums and those of any log archive,
     /// and that the archive continues from the backup without a gap.
     pub(super) fn check_sealed(&self) -> anyhow::Result<()> {
@@ -181,7 +227,7 @@ impl Source {
 
     /// Fails if the key file lacks the master key version that encrypts the backup. Other versions
     /// are not checked here, because replaying the log may retire them.
-    fn require_key(&self) -> Result<(), ExitError> {
+    pub(crate) fn require_key(&self) -> Result<(), ExitError> {
         let BackupHeader { cluster_uuid, keys: Some(keys), encrypted_with, .. } = &self.head else {
             return Ok(());
         };

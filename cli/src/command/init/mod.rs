@@ -51,6 +51,8 @@ const CERTIFICATE_DAYS: u16 = 3650;
 Examples:
   sudo firstcome init --url https://shop.example --address 203.0.113.1 --accept-acme-terms
   sudo firstcome init --from shop.backup --key-file master.key --address 203.0.113.1 --connections keep
+  sudo firstcome init --from https://s3.eu-west-1.amazonaws.com/BUCKET/shop --region eu-west-1 \\
+    --key-id AKIA... --secret-file s3.secret --key-file master.key --address 203.0.113.1 --connections keep
   firstcome init                                   asks a few questions
   firstcome init --dir shop --name Nordkick --url https://shop.example
   firstcome init --url https://shop.example --nodes 3             three nodes on this machine
@@ -61,8 +63,8 @@ the user firstcome, writes /etc/firstcome, starts the node, and prints tokens fo
 It turns on hourly backups. If it is interrupted, run it again. With --dir too, it installs no user
 and no service.
 
-With --from, it does the same for a shop that was lost. The backup has the shop's name and settings.
-See `firstcome manual runbook/shop-lost`.
+With --from, it does the same for a shop that was lost, from its bucket or from a backup. The backup
+has the shop's name and settings. See `firstcome manual runbook/shop-lost`.
 
 Otherwise it writes files for a shop behind a proxy, overwrites nothing, and prints the commands to
 run next. It asks only on a terminal, and only if it gets no option but --dir.

@@ -5,9 +5,11 @@
 //! can be run again after an interruption at any point. After it, the file `restored-from` lets the same
 //! command finish its job.
 //!
+//! - `bucket`: finds the backup and the log in a bucket, and downloads them
 //! - `old_shop`: what the backup says about the lost hosts, and whether they still answer
 //! - `staging`: the directory that the data is restored into
 
+mod bucket;
 mod old_shop;
 mod staging;
 
@@ -17,13 +19,14 @@ use std::path::{Path, PathBuf};
 use firstcome_api_types::{op, rfc3339};
 use firstcome_config::Config;
 use firstcome_domain::Feature;
-use firstcome_raft::{Peer, next_node_id};
+use firstcome_raft::Peer;
 use firstcome_secrets::keys::MasterKey;
 use firstcome_terminal::credentials;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
 
+use self::bucket::{BucketArgs, BucketSource};
 use self::old_shop::OldShop;
 use self::staging::Staging;
 use super::{Answers, settings, usage};
@@ -43,10 +46,8 @@ and API keys are revoked, and passwords are those of the backup. To reopen it (`
   1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
-  3. Look for payments whose orders are missing, and correct the stock: firstcome payment reconcile
-     Record lost bank transfers, shipments and refunds again, or goods and money can go out twice.
-  4. Open the shop: firstcome alarm clear restored
-  5. Offer its products and resume its sales: firstcome product offer, firstcome sale resume";
+  3. Record any bank transfers, shipments and refunds after that time again, or they can go out twice.
+  4. Compare with the payment providers, and open the shop: firstcome reopen";
 
 const ABOUT_A_COPY: &str = "\
 This is a copy for a rehearsal. It sends no mail, calls no webhook or provider, orders no certificate and
@@ -57,9 +58,11 @@ firstcome login";
 #[command(next_help_heading = "Restoring a lost shop")]
 #[group(id = "restoring")]
 pub(super) struct Args {
-    /// Restore the shop from this backup, on a host that has no data.
-    #[arg(long, value_name = "BACKUP", requires_all = ["address", "connections"])]
+    /// Restore the shop on a host that has no data: from this backup, or from the bucket at this URL.
+    #[arg(long, value_name = "BACKUP|URL", requires_all = ["address", "connections"])]
     from: Option<PathBuf>,
+    #[command(flatten)]
+    bucket: BucketArgs,
     /// The shop's master key, as you saved it.
     #[arg(long, value_name = "FILE", requires = "from")]
     key_file: Option<PathBuf>,
@@ -73,29 +76,37 @@ pub(super) struct Args {
     archive: ArchiveArgs,
     /// Do not reapply later erasures, blocks, demotions and key retirements. Use this if they are
     /// what you want to undo.
-    #[arg(long, requires = "archive")]
+    #[arg(long, requires = "from")]
     no_reapply: bool,
 }
 
 /// The arguments of a restore.
 pub(super) struct Request {
-    backup: PathBuf,
+    from: PathBuf,
     connections: Connections,
     args: Args,
 }
 
 impl Args {
     /// Validates the restore flags, and converts them to a request. Returns `None` unless both
-    /// `--from` and `--connections` are given. Fails for `--archive` without them, and for
-    /// `--force` with `--connections drop`.
+    /// `--from` and `--connections` are given. Fails for a flag that would have no effect.
     pub(super) fn into_request(self) -> Result<Option<Request>, ExitError> {
+        if !self.from.as_deref().is_some_and(bucket::is_url) {
+            self.bucket.require_none()?;
+            self.archive.require_archive()?;
+            if self.no_reapply && self.archive.dir().is_none() {
+                return Err(usage("--no-reapply needs --archive <DIR>, or a bucket in --from"));
+            }
+        }
         match self.from.clone().zip(self.connections) {
-            None if self.archive.is_named() => Err(usage("--archive has no effect without --from")),
+            None if self.archive.dir().is_some() => {
+                Err(usage("--archive has no effect without --from"))
+            }
             None => Ok(None),
             Some((_, Connections::Drop)) if self.force => Err(usage(
                 "--force has no effect with --connections drop: a copy may run beside the shop",
             )),
-            Some((backup, connections)) => Ok(Some(Request { backup, connections, args: self })),
+            Some((from, connections)) => Ok(Some(Request { from, connections, args: self })),
         }
     }
 }
@@ -117,9 +128,13 @@ pub(super) async fn run(
     let paths = InstallPaths::new(dir)?;
     let master = credentials::require_master(request.args.key_file.as_ref())?;
     let master = own_key_if_later(&paths, &master).unwrap_or(master);
-    let source = Source::of_backup(&request.backup, KeyFile::of(credentials::derive(&master)?))?;
-    let source = request.args.archive.extend(source)?;
-    let restore = Restore { paths: &paths, address, answers, request, master, source };
+    let (key_file, args) = (KeyFile::of(credentials::derive(&master)?), &request.args);
+    let input = if bucket::is_url(&request.from) {
+        Input::Bucket(BucketSource::new(&request.from, &args.bucket, &args.archive, key_file)?)
+    } else {
+        Input::File(args.archive.extend(Source::of_backup(&request.from, key_file)?)?)
+    };
+    let restore = Restore { paths: &paths, address, answers, request, master, input };
     let (config, report) = match paths.installed()? {
         Some(config) if permit::is_in_use(&config.settings.data_dir())? => {
             (restore.resume(config)?, None)
@@ -169,6 +184,12 @@ fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey
     versions.all(|version| own_text.lines().any(|line| line == version)).then_some(own)
 }
 
+/// Where the data comes from.
+enum Input<'a> {
+    File(Source),
+    Bucket(BucketSource<'a>),
+}
+
 /// One run of the command.
 struct Restore<'a> {
     paths: &'a InstallPaths,
@@ -176,15 +197,18 @@ struct Restore<'a> {
     answers: &'a Answers,
     request: &'a Request,
     master: MasterKey,
-    source: Source,
+    input: Input<'a>,
 }
 
 impl Restore<'_> {
-    /// Returns a line of text that identifies this restore: the backup, how far the archive is
-    /// replayed, and the choice of `--connections`.
+    /// Returns a line of text that identifies this restore: the backup or the bucket, how far the log
+    /// is replayed, and the choice of `--connections`.
     fn receipt(&self) -> String {
-        let (head, archive) = (&self.source.head, self.source.archive.as_ref());
-        let (target, connections) = (archive.map(|_| self.source.target), self.request.connections);
+        let Request { from, connections, args } = self.request;
+        let Input::File(source) = &self.input else {
+            return format!("{} {:?} {connections:?}\n", from.display(), args.archive.target());
+        };
+        let (head, target) = (&source.head, source.archive.as_ref().map(|_| source.target));
         format!(
             "{} {} {} {target:?} {connections:?}\n",
             head.cluster_uuid, head.revision, head.hash
@@ -204,7 +228,9 @@ impl Restore<'_> {
             return Err(existing_data_error(&config).into());
         }
         let (paths, answers) = (self.paths, self.answers);
-        self.source.attachment()?;
+        if let Input::File(source) = &self.input {
+            source.require_key()?;
+        }
         installation::require_address(paths, &config, self.address)?;
         paths.require_unchanged(
             &config,
@@ -212,7 +238,8 @@ impl Restore<'_> {
             (answers.port, answers.peer_port),
         )?;
         output::note(
-            "This host was restored from that backup already, and its data stays as it is.",
+            "This host was restored from there already, and its data stays as it is. To restore it \
+             anew, stop the node and move its data away: `firstcome manual runbook/wrong-data`",
         );
         Ok(config)
     }
@@ -220,19 +247,25 @@ impl Restore<'_> {
     /// Restores the backup into this host's data directory, under a new node id, and writes the
     /// host's files. Returns the new configuration and a report. Fails if the host has a node's
     /// data or a port is taken, and, without `--force` or `--connections drop`, if the old shop
-    /// still answers. Raises the feature level of a backup from below level 4.
+    /// still answers. Finalizes the upgrade after a restore from a bucket, or from below level 4.
     ///
     /// `lost` is the configuration of an earlier node on this host that has lost its data. Its
     /// systemd service is stopped. Its settings file is moved aside, unless this run repeats the
     /// same restore.
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
-        let Self { paths, address, answers, request, ref master, ref source } = *self;
+        let Self { paths, address, answers, request, ref master, ref input } = *self;
         paths.require_no_data()?;
-        let attachment = source.attachment()?;
-        let node_id = next_node_id(&source.head, source.archive.as_ref());
-        let name = format!("n{node_id}");
         let staging = Staging::new(Path::new(&paths.data))?;
-        let data = source.restore(&staging.path(), (node_id, &name), Ok)?;
+        let downloaded;
+        let (source, (data, node_id)) = match input {
+            Input::File(source) => (source, staging.restore(source)?),
+            Input::Bucket(bucket) => {
+                let restored;
+                (downloaded, restored) = bucket.restore(&staging).await?;
+                (&downloaded, restored)
+            }
+        };
+        let (attachment, name) = (source.attachment()?, staging::node_name(node_id));
 
         let old = OldShop::read(&data, attachment.as_deref())?;
         let (settings, browsers) =
@@ -247,7 +280,7 @@ impl Restore<'_> {
         }
 
         // Before level 4, a cluster can neither invite hosts nor serve a certificate from ACME.
-        let finalizes = !old.level.has(Feature::Invitations);
+        let finalizes = !old.level.has(Feature::Invitations) || matches!(input, Input::Bucket(_));
         let choices = Choices {
             connections: Some(request.connections),
             no_reapply: request.args.no_reapply,

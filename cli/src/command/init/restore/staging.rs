@@ -4,7 +4,10 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_raft::{Restore, next_node_id};
 use firstcome_terminal::exit::{Exit, ExitError};
+
+use crate::command::backup::source::Source;
 
 /// The data is one level below this, where nothing mistakes it for the data of a node.
 const DIR: &str = ".restoring";
@@ -45,6 +48,20 @@ impl Staging {
         self.dir.join("data")
     }
 
+    /// Returns the directory for files from a bucket, which does not exist at first.
+    pub(super) fn downloads(&self) -> PathBuf {
+        self.dir.join("downloads")
+    }
+
+    /// Restores `source` here for a node with an unused id, in place of an earlier attempt. Returns
+    /// the unfinished restore and that id.
+    pub(super) fn restore(&self, source: &Source) -> anyhow::Result<(Restore, u64)> {
+        drop(fs::remove_dir_all(self.path()));
+        source.require_key()?;
+        let id = next_node_id(&source.head, source.archive.as_ref());
+        Ok((source.restore(&self.path(), (id, &node_name(id)), Ok)?, id))
+    }
+
     /// Renames the restored data's directory to `to` in one durable step. Whether or not that
     /// succeeds, deletes what is left in the staging directory, and releases the lock.
     pub(super) fn commit(self, to: &Path) -> anyhow::Result<()> {
@@ -54,6 +71,11 @@ impl Staging {
         };
         rename().with_context(|| format!("cannot move the restored data to {}", to.display()))
     }
+}
+
+/// Returns the name of the restored node with this id.
+pub(super) fn node_name(id: u64) -> String {
+    format!("n{id}")
 }
 
 impl Drop for Staging {

@@ -1,0 +1,161 @@
+//! `firstcome reopen`: shows what a restore has lost and stopped, asks, and opens the shop.
+
+use std::time::Duration;
+
+use firstcome_api_types::op;
+use firstcome_api_types::reopening::{
+    DoubtfulDraw, LaterChanges, NewReopening, PlanBody, ReopeningBody,
+};
+use firstcome_domain::{Role, SaleId};
+use firstcome_services::reopening::Obstacle;
+use firstcome_terminal::client::{Remote, print, show};
+use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::{self, Format, cells, table_of};
+
+use super::consent::Consent;
+
+/// The node uploads a backup, and may refund many payments.
+pub(super) const RESPONSE_TIME: Duration = Duration::from_mins(30);
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome reopen --dry-run            only shows what it finds
+  firstcome reopen                      shows that, asks, and opens the shop
+  firstcome reopen --refund-unknown     also refunds payments whose orders were lost
+
+It compares the shop with its payment providers and its bucket. It then claims the bucket, which closes
+an old host that returns, and resumes the sales and products that the restore stopped. If it is
+interrupted, run it again. See `firstcome manual runbook/reopen`.")]
+pub(crate) struct Args {
+    /// Refund the payments that have no order, and tell their buyers.
+    #[arg(long)]
+    refund_unknown: bool,
+    /// Draw this sale although it may have been drawn with other entries; may be repeated.
+    #[arg(long, value_name = "sal_...", value_parser = parse_sale)]
+    draw: Vec<SaleId>,
+    /// Open the shop although payments have no order or are unchecked, or the bucket has later orders.
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    consent: Consent,
+    #[command(flatten)]
+    remote: Remote,
+}
+
+fn parse_sale(text: &str) -> Result<SaleId, &'static str> {
+    text.parse().map_err(|_| "expected the id of a sale, such as sal_01J...")
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let client = args.remote.client(Role::Admin)?.with_min_timeout(RESPONSE_TIME);
+    if args.consent.dry_run {
+        return show(&client, op::get_reopening_plan(), format, describe).await;
+    }
+    let response = client.send(op::get_reopening_plan()).await?;
+    let plan = response.parse_success::<PlanBody>()?;
+    let Some(plan) = plan.filter(|it| it.restored_to.is_some()) else {
+        return print(&response, format, describe);
+    };
+    if format.is_json() {
+        output::note(describe(&plan).trim_end());
+    } else {
+        output::write(&describe(&plan));
+    }
+    let is_removed = |code: &str| args.refund_unknown && code == Obstacle::UNKNOWN_PAYMENTS;
+    if !args.force && !plan.obstacles.iter().all(|it| is_removed(&it.code)) {
+        let why = "the shop stays closed: remove what stands in the way, or accept it with --force";
+        return Err(ExitError::new(Exit::Refused, why).into());
+    }
+    let draw_sale_ids = chosen_draws(&args, &plan.draws)?;
+    args.consent.confirm(&match plan.unknown_payments.len() {
+        count @ 1.. if args.refund_unknown => {
+            format!("Refund the payments above ({count}), and open the shop?")
+        }
+        _ => "Open the shop?".to_owned(),
+    })?;
+    let choices =
+        NewReopening { refund_unknown: args.refund_unknown, force: args.force, draw_sale_ids };
+    show(&client, op::reopen_shop(&choices), format, |done: &ReopeningBody| summarize(done, &plan))
+        .await
+}
+
+/// Returns the sales whose doubtful draws go ahead. It asks about each that `--draw` does not name. If
+/// it cannot ask, only those go ahead that must give the same result.
+fn chosen_draws(args: &Args, draws: &[DoubtfulDraw]) -> anyhow::Result<Vec<String>> {
+    let mut chosen: Vec<String> = args.draw.iter().map(ToString::to_string).collect();
+    for DoubtfulDraw { sale_id, title, same_result, .. } in draws {
+        let goes_ahead = if chosen.contains(sale_id) {
+            continue;
+        } else if args.consent.asks() {
+            let answer = output::ask(&format!("Draw {title} ({sale_id}) now? [y/N] "))?;
+            ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+        } else {
+            *same_result
+        };
+        chosen.extend(goes_ahead.then(|| sale_id.clone()));
+    }
+    Ok(chosen)
+}
+
+fn describe(plan: &PlanBody) -> String {
+    let Some(restored_to) = &plan.restored_to else {
+        return "The shop is open, so there is nothing to do.\n".to_owned();
+    };
+    let mut lines = vec![format!("The data was restored to {restored_to}.")];
+    lines.extend(plan.later_changes.as_ref().map(describe_later));
+    if plan.unknown_payments.is_empty() {
+        lines.push("No payment without an order was found.".to_owned());
+    } else {
+        let headers = ["PROVIDER", "REFERENCE", "AMOUNT", "BUYER"];
+        let table = table_of(&plan.unknown_payments, &headers, |it| {
+            cells![it.provider, it.provider_ref, it.amount, it.email]
+        });
+        lines.push(format!("These payments have no order:\n{}", table.trim_end()));
+    }
+    lines.extend(plan.sales.iter().map(|it| format!("to resume: {} {}", it.sale_id, it.title)));
+    lines.extend(plan.products.iter().map(|it| format!("to offer: {} {}", it.product_id, it.name)));
+    lines.extend(plan.draws.iter().map(|it| {
+        let effect = if it.same_result {
+            "No entry is missing, so it would have the same winners again"
+        } else {
+            "Entries may be missing, so it could have other winners now"
+        };
+        format!(
+            "The draw of {} {} may already have been drawn. {effect} (entries: {}).",
+            it.sale_id, it.title, it.entries
+        )
+    }));
+    lines.extend(plan.warnings.iter().map(|it| format!("warning: {it}")));
+    lines.extend(plan.obstacles.iter().map(|it| format!("in the way: {}", it.detail)));
+    lines.join("\n") + "\n"
+}
+
+fn describe_later(later: &LaterChanges) -> String {
+    let Some(latest) = &later.latest_at else { return "The bucket has nothing later.".to_owned() };
+    let verdict = if later.of_orders == 0 && !later.has_unknown {
+        " They touch no order, or were left out on purpose."
+    } else {
+        ""
+    };
+    format!("The bucket has later changes, until {latest}.{verdict}")
+}
+
+fn summarize(done: &ReopeningBody, plan: &PlanBody) -> String {
+    let ReopeningBody { resumed_sales, offered_products, refunded_payments, .. } = done;
+    let mut lines = vec![format!(
+        "The shop is open. Sales resumed: {resumed_sales}. Products offered: {offered_products}. \
+         Payments refunded: {refunded_payments}."
+    )];
+    lines.extend(done.held_sale_ids.iter().map(|id| {
+        format!("{id} stays paused, and is not drawn before you run: firstcome sale resume {id}")
+    }));
+    let untold =
+        plan.unknown_payments.iter().filter(|it| it.email.is_none() && *refunded_payments > 0);
+    lines.extend(untold.map(|it| {
+        format!("warning: the buyer of {} is unknown, and gets no mail", it.provider_ref)
+    }));
+    let new = done.warnings.iter().filter(|it| !plan.warnings.contains(it));
+    lines.extend(new.map(|it| format!("warning: {it}")));
+    lines.join("\n") + "\n"
+}

@@ -1,0 +1,123 @@
+//! `firstcome reopen` after a restore that has lost orders.
+
+use std::fs;
+
+use super::{shop, until_uploaded};
+use crate::support::bucket_shop::{BUCKET_KEY, Host, World};
+use crate::support::cluster::until;
+use crate::support::http::Request;
+use crate::support::process::ok;
+
+/// Restores the file `shop.backup` on a new host.
+fn restore_backup(world: &World) -> Host {
+    let bucket = format!("{} {BUCKET_KEY}", world.bucket_url);
+    world.restore_with(|line| line.replace(&bucket, "shop.backup"))
+}
+
+/// Story: without the manual's stock repair, 6 buyers paid for 3 units.
+#[test]
+fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
+    let world = World::new("none");
+    let mut old = world.found("");
+    let (sale, paused, buyers) = (old.sale(2, ""), old.sale(1, ""), world.buyers(3));
+    old.ok(&format!("sale pause {paused}"));
+    let kept = buyers[0].order(&old.api, &sale).expect("an order");
+    old.ok("backup save shop.backup");
+    buyers[0].pay(&old, &kept);
+    let before: Vec<_> = world.stripe.account().books().intents.keys().cloned().collect();
+    buyers[1].buy(&old, &sale);
+    old.kill();
+    let mut account = world.stripe.account();
+    let (reference, lost) =
+        account.books().intents.iter_mut().find(|it| !before.contains(it.0)).expect("it");
+    lost.params["receipt_email"] = "bob@example.com".into();
+    let reference = reference.clone();
+    drop(account);
+
+    let host = restore_backup(&world);
+    let shown = host.ok("reopen --dry-run");
+    let line = shown.lines().find(|it| it.starts_with("stripe")).expect("the payment");
+    assert!(line.contains(&reference) && line.contains("bob@example.com"), "{shown}");
+    assert!(shown.contains(&format!("to resume: {sale}")) && !shown.contains(&paused), "{shown}");
+    host.refuses("reopen --yes", "--refund-unknown");
+    host.refuses("alarm clear restored --yes", &reference);
+    let login = Request::get("/login").text_from(&host.api).expect("a page");
+    assert!(
+        login.contains("The shop is closed for now") && !login.contains("/login/code"),
+        "{login}"
+    );
+
+    assert!(
+        host.ok("reopen --yes --refund-unknown")
+            .contains("Sales resumed: 1. Products offered: 0. Payments refunded: 1.")
+    );
+    assert!(host.ok("reopen --yes --refund-unknown").contains("nothing to do"));
+    until("the buyer is told", || {
+        world.relay.with("bob@example.com").pop().filter(|it| it.contains("25.00"))
+    });
+    buyers[0].until_order_is(&host, &kept, "paid");
+    buyers[2].buy(&host, &sale);
+    assert_eq!(buyers[1].order(&host.api, &sale), None);
+    assert_eq!(world.stripe.kept_payments().len(), 2);
+    assert!(host.ok(&format!("sale show {paused}")).contains("paused"));
+}
+
+/// Story: a draw was drawn a second time, with other winners.
+#[test]
+fn a_draw_of_the_lost_time_waits_until_the_operator_decides() {
+    let world = World::new("none");
+    let mut old = world.found("");
+    let buyer = world.buyers(1).remove(0);
+    let draws = [(); 2].map(|()| old.sale(1, " --opening draw --opens-at +15s"));
+    for draw in &draws {
+        buyer.join(&old.api, draw).expect("an entry");
+    }
+    let state = |host: &Host, draw: &str| {
+        buyer.get(&host.api, &format!("/v1/sales/{draw}/draw")).expect("the draw")["state"].clone()
+    };
+    old.ok("backup save shop.backup");
+    until("they are drawn", || draws.iter().all(|it| state(&old, it) == "drawn").then_some(()));
+    old.kill();
+
+    let host = restore_backup(&world);
+    let printed = host.ok(&format!("reopen --yes --draw {}", draws[0]));
+    assert_eq!(printed.matches("it could have other winners now").count(), 2, "{printed}");
+    assert!(printed.contains(&format!("firstcome sale resume {}", draws[1])), "{printed}");
+    until("the chosen one is drawn", || (state(&host, &draws[0]) == "drawn").then_some(()));
+    assert_ne!(state(&host, &draws[1]), "drawn");
+    host.ok(&format!("sale resume {}", draws[1]));
+    until("the other is drawn", || (state(&host, &draws[1]) == "drawn").then_some(()));
+}
+
+#[test]
+fn later_orders_in_the_bucket_need_force_unless_they_were_left_out_on_purpose() {
+    let (world, bucket, mut old) = shop();
+    let sale = old.sale(5, "");
+    let revision = old.json("backup save shop.backup")["revision"].clone();
+    world.buyers(1)[0].order(&old.api, &sale).expect("an order");
+    until_uploaded(&bucket, &old);
+    old.kill();
+    restore_backup(&world).refuses("reopen --yes", "restore from the bucket again");
+    let host = world.restore_with(|line| format!("{line} --to-revision {revision}"));
+    assert!(host.ok("reopen --yes").contains("left out on purpose"));
+    assert_eq!(host.json(&format!("sale show {sale}"))["stock"]["available"], 5);
+}
+
+#[test]
+fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
+    let world = World::new("none");
+    let (host, here) = (world.found(""), world.here());
+    let is_asked = || {
+        host.attempt("doctor")
+            .1
+            .lines()
+            .any(|it| it.starts_with("checklist") && it.contains("master_key"))
+    };
+    ok(here, "keys init other.key");
+    host.refuses("keys check other.key", "lacks version 1");
+    host.refuses(&format!("keys check {}/master.key", host.name), "a host's own key file");
+    assert!(is_asked());
+    fs::rename(here.join("saved.key"), here.join("copy.key")).expect("the copy");
+    host.ok("keys check copy.key");
+    assert!(!is_asked());
+}

@@ -1,0 +1,164 @@
+//! `init --from` with the URL of a bucket.
+
+use std::fs;
+
+use firstcome_testing::s3::{Fault, Operation, S3};
+
+use super::{shop, until_uploaded, writes};
+use crate::level_1_data::{NEWEST, Shop};
+use crate::support::bucket_shop::{BUCKET_KEY, World, attempt};
+use crate::support::cluster::{free_ports, until};
+use crate::support::lost_drop::lose_and_restore;
+use crate::support::process::ok;
+use crate::support::serve::terminate;
+use crate::support::transcript::own_host;
+
+#[test]
+fn every_paid_order_comes_back_when_one_host_and_then_three_are_lost() {
+    let (world, _bucket, host) = shop();
+    let host = lose_and_restore(&world, vec![host], 1);
+    lose_and_restore(&world, world.grow(host), 2);
+}
+
+#[test]
+fn a_restore_that_cannot_be_whole_says_why_and_changes_nothing() {
+    let (world, bucket, mut host) = shop();
+    let (here, sale) = (world.here(), host.sale(5, ""));
+    for buyer in world.buyers(3) {
+        buyer.buy(&host, &sale);
+    }
+    host.kill();
+    let (name, before) = (own_host(), writes(&bucket));
+    let restore = world.init_from(&name);
+    let refused = |line: &str, wanted: i32, words: &str| {
+        let (exit, printed) = attempt(here, line);
+        assert!(exit == wanted && printed.contains(words), "{line}: {exit} {printed}");
+        assert!(!here.join(&name).exists() && !printed.contains("X-Amz"), "{line}");
+    };
+    ok(here, "keys init other.key");
+    refused(
+        &restore.replace("saved.key", "other.key"),
+        78,
+        "the master key is not that of a shop in",
+    );
+    refused(&restore.replace("/shop ", "/shop/empty "), 1, "has no backups: check the URL");
+    refused(&restore.replace("/shop ", "/other "), 1, "NoSuchBucket");
+    refused(&format!("{restore} --cluster 1"), 1, "no backup of the cluster 1");
+    refused(
+        &restore.replace(&format!(" {BUCKET_KEY}"), ""),
+        64,
+        "needs --key-id and --secret-file",
+    );
+    bucket.state().lasting_fault =
+        |it| (it == Operation::Get).then_some(Fault::Error(403, "AccessDenied"));
+    refused(&restore, 78, "s3:GetObject");
+    bucket.state().lasting_fault = |_| Some(Fault::Dropped);
+    refused(&restore, 69, "cannot read from");
+    bucket.state().lasting_fault = |_| None;
+
+    let whole = bucket.state().objects.clone();
+    let log = bucket.state().keys(".log");
+    bucket.state().objects.remove(&log[log.len() - 2]);
+    refused(&restore, 1, "--to-revision");
+    bucket.state().objects = whole;
+    for (_, backup) in bucket.state().objects.iter_mut().filter(|it| it.0.ends_with(".backup")) {
+        let late = backup.len() - 100;
+        backup[late] ^= 1;
+    }
+    refused(&restore, 65, "are damaged");
+    assert_eq!(writes(&bucket), before);
+}
+
+#[test]
+fn a_clean_stop_uploads_the_rest_and_a_restore_reads_only_what_it_needs() {
+    let (world, bucket, mut first) = shop();
+    until_uploaded(&bucket, &first);
+    first.kill();
+    // After a restore, revisions are high enough to have many files before them.
+    let mut host = world.restore();
+    host.ok("reopen --yes");
+    until_uploaded(&bucket, &host);
+    let sale = host.sale(5, "");
+    let buyer = world.buyers(1).remove(0);
+    let order = buyer.order(&host.api, &sale).expect("an order");
+    assert_eq!(terminate(host.node.take().expect("a node").process), 0);
+
+    let newest = bucket.state().keys(".log").pop().expect("a file");
+    let (folder, time) =
+        (newest.split('/').next().expect("it"), newest.rsplit('-').next().expect("it"));
+    let old = (1..=100_000).map(|it| (format!("{folder}/{it:020}-{it:020}-{time}"), Vec::new()));
+    bucket.state().objects.extend(old);
+    bucket.state().requests.clear();
+    let restored = world.restore();
+    buyer.until_order_is(&restored, &order, "payment_pending");
+    let requests = bucket.state().requests.clone();
+    assert!(requests.len() < 40, "{requests:?}");
+}
+
+#[test]
+fn a_trial_restore_never_writes_to_the_bucket_or_closes_the_real_shop() {
+    let (world, bucket, host) = shop();
+    let sale = host.sale(5, "");
+    until_uploaded(&bucket, &host);
+    let before = bucket.state().objects.clone();
+    let copy = world.restore_with(|line| line.replace("--connections keep", "--connections drop"));
+    copy.ok("reopen --yes");
+    copy.refuses(
+        &format!("connection set backup --bucket-url {} {BUCKET_KEY}", bucket.url),
+        "belongs to the real shop",
+    );
+    let kept = world.restore_with(|line| line + " --force");
+    assert!(kept.ok("reopen --dry-run").contains(&format!("to resume: {sale}")));
+
+    world.buyers(1)[0].buy(&host, &sale);
+    let new = bucket.state().keys("").into_iter().filter(|it| !before.contains_key(it));
+    let new: Vec<_> = new.filter(|it| !it.contains(".0.log/")).collect();
+    assert!(new.is_empty(), "{new:?}");
+}
+
+/// Story: a fresh `init` accepted the lost shop's bucket, and deleted its backups on schedule.
+#[test]
+fn a_new_shop_is_warned_of_the_files_of_another_and_leaves_them_alone() {
+    let (lost, bucket, mut host) = shop();
+    let sale = host.sale(5, "");
+    until_uploaded(&bucket, &host);
+    host.kill();
+    bucket.state().objects.insert("n1.2020-01-01T00-00-00.000Z.backup".to_owned(), Vec::new());
+    let before = bucket.state().objects.clone();
+
+    let world = World::new(&bucket.url);
+    let new =
+        world.found(" --set backup.every=1s --set backup.keep=1 --set backup.archive_keep=1s");
+    assert!(world.connect_bucket(&new).contains("already holds backups of another shop"));
+    let deletions = bucket.state().count(Operation::Delete);
+    until("it deletes its own files", || {
+        (bucket.state().count(Operation::Delete) > deletions + 2).then_some(())
+    });
+    let now = bucket.state().objects.clone();
+    assert!(before.iter().all(|(key, bytes)| now.get(key) == Some(bytes)));
+    lost.restore().ok(&format!("sale show {sale}"));
+}
+
+#[test]
+fn a_bucket_that_release_0_5_0_has_filled_is_restored_and_finalized() {
+    let (old, bucket) = (Shop::unpack(5), S3::start().expect("a port"));
+    let world = World::new(&bucket.url);
+    fs::copy(old.here.path().join("master.key"), world.here().join("saved.key")).expect("the key");
+    for (file, day) in [("empty.backup", 1), ("shop.backup", 2)] {
+        let backup = fs::read(old.here.path().join(file)).expect("a backup");
+        bucket
+            .state()
+            .objects
+            .insert(format!("dev.2027-01-0{day}T00-00-00.000Z.1798948646.backup"), backup);
+    }
+    let (name, url) = (own_host(), &bucket.url);
+    let [http, https] = free_ports(2)[..] else { unreachable!() };
+    let init = format!(
+        "init --json --dir {name} --address {name} --from {url} {BUCKET_KEY} --key-file saved.key \
+         --connections drop --set beacon.relays= \
+         --set node.listen.http={name}:{http} --set node.listen.https={name}:{https}"
+    );
+    let host = world.start(&name, &ok(world.here(), &init));
+    assert_eq!(host.json("upgrade status")["feature_level"], NEWEST);
+    assert_eq!(writes(&bucket), 0);
+}

@@ -1,0 +1,78 @@
+//! A bucket that fails stops no sale, and closes no healthy shop.
+
+use std::time::Duration;
+
+use firstcome_testing::s3::{Fault, Operation};
+
+use super::{shop, until_uploaded};
+use crate::support::bucket_shop::World;
+use crate::support::cluster::until;
+
+#[test]
+fn the_shop_sells_while_its_bucket_is_down_slow_full_or_refusing_and_then_catches_up() {
+    let faults: [fn(Operation) -> Option<Fault>; 4] = [
+        |_| Some(Fault::Dropped),
+        |_| Some(Fault::Late(Duration::from_secs(4))),
+        |it| it.writes().then_some(Fault::Error(507, "XMinioStorageFull")),
+        |_| Some(Fault::Error(403, "InvalidAccessKeyId")),
+    ];
+    let (world, bucket, mut host) = shop();
+    let (sale, buyers) = (host.sale(9, ""), world.buyers(faults.len()));
+    let mut orders = Vec::new();
+    for (fault, buyer) in faults.into_iter().zip(&buyers) {
+        bucket.state().lasting_fault = fault;
+        if orders.len() == 1 {
+            host.start();
+        }
+        orders.push(buyer.buy(&host, &sale));
+    }
+    host.until_prints("alarm list", "InvalidAccessKeyId");
+
+    bucket.state().lasting_fault = |_| None;
+    until("the alarm ends", || {
+        (!host.attempt("alarm list").1.contains("bucket_failing")).then_some(())
+    });
+    until_uploaded(&bucket, &host);
+    host.kill();
+    let restored = world.restore();
+    for (buyer, order) in buyers.iter().zip(&orders) {
+        buyer.until_order_is(&restored, order, "paid");
+    }
+}
+
+#[test]
+fn a_key_that_may_not_read_keeps_the_history_and_a_gap_brings_a_backup() {
+    let (world, bucket, mut host) = shop();
+    bucket.state().lasting_fault =
+        |it| (it == Operation::Get).then_some(Fault::Error(403, "AccessDenied"));
+    let sale = host.sale(9, "");
+    for buyer in world.buyers(3) {
+        buyer.buy(&host, &sale);
+    }
+    host.until_prints("doctor", "s3:GetObject");
+    until_uploaded(&bucket, &host);
+    host.kill();
+    let [log, backups] = [".log", ".backup"].map(|suffix| bucket.state().keys(suffix));
+    bucket.state().objects.remove(&log[log.len() - 2]);
+
+    host.start();
+    until("there is a new backup", || (bucket.state().keys(".backup") != backups).then_some(()));
+    let buyer = world.buyers(1).remove(0);
+    let order = buyer.buy(&host, &sale);
+    host.kill();
+    bucket.state().lasting_fault = |_| None;
+    let restored = world.restore();
+    restored.ok("reopen --yes");
+    buyer.until_order_is(&restored, &order, "paid");
+}
+
+#[test]
+fn with_the_upload_off_the_bucket_gets_backups_and_a_claim_but_no_log() {
+    let bucket = firstcome_testing::s3::S3::start().expect("a port");
+    let world = World::new(&bucket.url);
+    let host = world.found(" --set backup.upload_log=false");
+    world.connect_bucket(&host);
+    until("the bucket is claimed", || bucket.state().keys(".claim").pop());
+    world.buyers(1)[0].buy(&host, &host.sale(1, ""));
+    assert!(bucket.state().keys(".log").is_empty());
+}
