@@ -247,6 +247,7 @@ def tokens(role: str, count: int) -> Iterator[str]:
 
 def call(path: str, body: Any = None, port: int = 8081, token: str = "") -> Any:
     headers = {"Authorization": f"Bearer {token or next(tokens('admin', 1))}", "Content-Type": "application/json"}
+    headers["Idempotency-Key"] = os.urandom(16).hex()
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers)
     with urllib.request.urlopen(request) as response:
