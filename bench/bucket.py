@@ -97,9 +97,8 @@ def pay(sale: str, token: str) -> float:
     order = call("/v1/orders", {"lines": [{"sale_id": sale, "quantity": 1}]}, token=token)
     began = time.monotonic()
     payment = call(f"/v1/orders/{order['id']}/payments", {"provider": "sandbox"}, token=token)
-    while payment["status"] != "paid":
-        time.sleep(0.01)
-        payment = call(f"/v1/payments/{payment['id']}", token=token)
+    call(f"/v1/payments/{payment['id']}/confirmations", {"amount": payment["amount"]["amount"]}, token=token)
+    require(lambda: call(f"/v1/orders/{order['id']}", token=token)["status"] == "paid", "the order is paid")
     return time.monotonic() - began
 
 
