@@ -212,6 +212,7 @@ fn erasures_and_blocks_do_not_come_back_but_refused_ones_stay_refused() {
     // No token may pose as the restore, which erases without waiting.
     let posing = "--subject usr_00000000000000000000000000";
     shop.says(1, &format!("customer erase {LEE} {posing}"), &["token_invalid"]);
+    shop.ask("reopen --yes");
     shop.ask("clock advance 1h");
     assert_eq!(shop.ask(&format!("order show {of_kim} --staff"))["status"], "expired");
 }

@@ -103,14 +103,17 @@ mod tests {
         assert_eq!(
             long,
             [
+                "clear_restored_alarm",
                 "export_month_summary",
                 "get_month_summary",
                 "get_product_audience",
+                "get_reopening_plan",
                 "get_sale_audience",
                 "get_sale_totals",
                 "import_products",
                 "import_shipments",
                 "remove_connection",
+                "reopen_shop",
                 "retire_key_version",
                 "set_connection",
                 "test_checkout",

@@ -133,12 +133,23 @@ fn describe(plan: &PlanBody) -> String {
 
 fn describe_later(later: &LaterChanges) -> String {
     let Some(latest) = &later.latest_at else { return "The bucket has nothing later.".to_owned() };
-    let verdict = if later.of_orders == 0 && !later.has_unknown {
-        " They touch no order, or were left out on purpose."
-    } else {
-        ""
-    };
-    format!("The bucket has later changes, until {latest}.{verdict}")
+    let mut lines = vec![format!("The bucket has later changes, until {latest}.")];
+    if later.left_out > 0 {
+        lines.push(format!(
+            "Changes of orders or money that were left out on purpose: {}. See `firstcome manual \
+             runbook/lost-orders`.",
+            later.left_out
+        ));
+    } else if later.of_orders == 0 && !later.has_unknown {
+        lines.push("They touch no order.".to_owned());
+    }
+    if later.reopened_elsewhere {
+        lines.push(
+            "The shop was reopened after that time. If it still runs there, this closes it."
+                .to_owned(),
+        );
+    }
+    lines.join("\n")
 }
 
 fn summarize(done: &ReopeningBody, plan: &PlanBody) -> String {

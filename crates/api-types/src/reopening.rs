@@ -90,6 +90,11 @@ pub struct LaterChanges {
     /// How many are about orders or money, without those that the restore left out on purpose.
     #[schema(example = 0)]
     pub of_orders: u64,
+    /// How many are about orders or money, and were left out on purpose.
+    #[schema(example = 0)]
+    pub left_out: u64,
+    /// Whether the shop was reopened on another host after the restored point.
+    pub reopened_elsewhere: bool,
     /// Whether some could not be read.
     pub has_unknown: bool,
 }

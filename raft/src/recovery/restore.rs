@@ -45,8 +45,8 @@ pub enum RestoreError {
     ArchiveEnds(u64),
     /// No node has archived the revisions between these two.
     #[error(
-        "the archive has a gap between revisions {0} and {1}: add the folders of the other nodes, \
-         use a later backup, or pass --to-revision {0}"
+        "the archive has a gap between revisions {0} and {1}: pass --to-revision {0} to give up \
+         what follows, or else use a later backup, or add any folders of other nodes"
     )]
     Gap(u64, u64),
     /// Replay up to this revision gave other rows than the cluster had.

@@ -130,3 +130,32 @@ fn a_host_that_is_behind_its_bucket_closes_until_the_loss_is_accepted() {
     buyers[1].buy(&host, &sale);
     assert_eq!(world.stripe.kept_payments().len(), 1);
 }
+
+#[test]
+fn a_restore_from_a_bucket_that_the_shop_has_left_is_sent_on_to_the_next() {
+    let (world, bucket, mut old) = shop();
+    let (sale, next) = (old.sale(5, ""), format!("{}/next", bucket.url));
+    old.ok(&format!("connection set backup --bucket-url {next}"));
+    until("the next one is claimed", || {
+        bucket.state().keys(".claim").into_iter().find(|it| it.starts_with("next/"))
+    });
+    world.buyers(1)[0].buy(&old, &sale);
+    old.kill();
+    world.restore().refuses("reopen --yes", &format!("the bucket {next}/ goes on"));
+}
+
+#[test]
+fn an_old_host_closes_although_the_restored_shop_has_another_bucket() {
+    let (world, bucket, mut old) = shop();
+    until_uploaded(&bucket, &old);
+    old.kill();
+    let [new, second] = [(); 2].map(|()| world.restore_with(|line| line + " --force"));
+    new.ok(&format!("connection set backup --bucket-url {}/next", bucket.url));
+    new.ok("reopen --yes");
+    until("the next one is claimed", || {
+        bucket.state().keys(".claim").into_iter().find(|it| it.starts_with("next/"))
+    });
+    old.start();
+    old.until_prints("alarm list", "alarm stale_data");
+    second.refuses("reopen --yes", "was reopened on another host");
+}

@@ -99,7 +99,7 @@ fn later_orders_in_the_bucket_need_force_unless_they_were_left_out_on_purpose() 
     old.kill();
     restore_backup(&world).refuses("reopen --yes", "restore from the bucket again");
     let host = world.restore_with(|line| format!("{line} --to-revision {revision}"));
-    assert!(host.ok("reopen --yes").contains("left out on purpose"));
+    assert!(host.ok("reopen --yes").contains("left out on purpose: 1."));
     assert_eq!(host.json(&format!("sale show {sale}"))["stock"]["available"], 5);
 }
 

@@ -76,3 +76,15 @@ fn with_the_upload_off_the_bucket_gets_backups_and_a_claim_but_no_log() {
     world.buyers(1)[0].buy(&host, &host.sale(1, ""));
     assert!(bucket.state().keys(".log").is_empty());
 }
+
+#[test]
+fn a_bucket_that_is_emptied_gets_a_new_backup() {
+    let (world, bucket, mut host) = shop();
+    let (sale, buyers) = (host.sale(9, ""), world.buyers(2));
+    buyers[0].buy(&host, &sale);
+    bucket.state().objects.clear();
+    let order = buyers[1].buy(&host, &sale);
+    until("the bucket is claimed again", || bucket.state().keys(".claim").pop());
+    host.kill();
+    buyers[1].until_order_is(&world.restore(), &order, "paid");
+}

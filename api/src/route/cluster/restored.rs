@@ -163,6 +163,8 @@ fn plan_body(found: Findings) -> PlanBody {
         later_changes: found.later.map(|it| LaterChanges {
             latest_at: it.until.map(rfc3339::format),
             of_orders: it.of_orders,
+            left_out: it.left_out,
+            reopened_elsewhere: it.is_reopened_elsewhere,
             has_unknown: it.has_unknown,
         }),
         obstacles: obstacles

@@ -8,7 +8,7 @@ use firstcome_domain::keyring::versions_in_use;
 use firstcome_raft::{Restore, RestoreError, RestoreTarget};
 use firstcome_storage::Error;
 use firstcome_storage::backup::{Backup, BackupHeader, KeyVersion};
-use firstcome_storage::log_archive::Archive;
+use firstcome_storage::log_archive::{Archive, FileName};
 use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::key_file::{self, Fit, KeyArgs, KeyFile};
@@ -280,11 +280,19 @@ pub(super) fn head_of(file: &Path) -> anyhow::Result<BackupHeader> {
 }
 
 fn with_advice(error: Error) -> anyhow::Error {
-    let (exit, advice) = match error {
-        Error::Corrupt { .. } => {
-            (Exit::Corrupt, "use another copy of this file, or restore an earlier point")
+    let (exit, advice) = match &error {
+        Error::Corrupt { path, .. } => {
+            let log_file = path.file_name().and_then(|it| FileName::parse(it.to_str()?));
+            let flag = log_file.map(|it| {
+                format!(" with --to-revision {}", it.revisions.start().saturating_sub(1))
+            });
+            let flag = flag.unwrap_or_default();
+            (
+                Exit::Corrupt,
+                format!("use another copy of this file, or restore an earlier point{flag}"),
+            )
         }
-        Error::Key { .. } => (Exit::Config, key_file::ADVICE),
+        Error::Key { .. } => (Exit::Config, key_file::ADVICE.to_owned()),
         _ => return error.into(),
     };
     ExitError::new(exit, format!("{error}\n  {advice}")).into()

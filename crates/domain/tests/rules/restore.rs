@@ -2,7 +2,9 @@
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
+use firstcome_domain::mailing::row::Mailing;
 use firstcome_domain::order::Status;
+use firstcome_domain::product::Product;
 use firstcome_domain::restore::lost_time::{Stopped, is_draw_held};
 use firstcome_domain::restore::{RestorePoint, Restored, next_timer};
 use firstcome_domain::{Actor, Millis, UserId, View as _};
@@ -144,6 +146,21 @@ fn a_paused_sale_that_opened_in_the_lost_time_is_not_drawn() {
     assert!(is_held_if_lost_until(Millis::new(0)));
     shop.done(STAFF, resume(SALE));
     assert!(!is_draw_held(&shop.memory, &shop.sale()));
+}
+
+#[test]
+fn the_line_hears_nothing_of_a_product_that_is_withdrawn_only_while_the_shop_is_closed() {
+    let mut shop = sold_out(1);
+    shop.done(customer(10), join(10, S, 1));
+    shop.done(RESTORE, HOLD);
+    for (actor, discontinued) in [(RESTORE, true), (ADMIN, false)] {
+        let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+        shop.done(
+            actor,
+            Action::ProductSetStatus(ProductSetStatus { id: PRODUCT, if_version, discontinued }),
+        );
+    }
+    assert_eq!(shop.memory.all::<Mailing>().count(), 0);
 }
 
 #[test]

@@ -6,7 +6,7 @@
 //!
 //! - `schedule`: the loop that serves one destination; `store`: what it does there
 //! - `directory`, `bucket`: the two kinds of destination; `shared`: the bucket of the connection
-//! - `name`: the names of backups; `retention`: which of them are kept
+//! - `new_backup`: the bytes of a backup; `name`: its name; `retention`: which of them are kept
 //! - `shop_files`: the names in a shared bucket; `survey`: how a node compares itself with them
 //! - `uploader`: the leader's rounds; `gate`: how calls wait for them; `log_retention`: what expires
 
@@ -15,6 +15,7 @@ mod directory;
 mod gate;
 mod log_retention;
 mod name;
+mod new_backup;
 mod retention;
 mod schedule;
 mod shared;
@@ -40,11 +41,11 @@ use self::directory::Directory;
 pub use self::gate::BucketGate;
 pub(crate) use self::gate::keeps_history;
 pub use self::name::BackupId;
+pub(crate) use self::new_backup::NewBackup;
 use self::schedule::{Progress, Schedule};
 pub(crate) use self::shared::SharedBucket;
 pub(crate) use self::shop_files::reach;
 pub use self::shop_files::{Claim, Contents, ListedBackup, ShopFiles};
-pub(crate) use self::store::NewBackup;
 use self::store::Store;
 use crate::after_restore::is_on_hold;
 use crate::outbound::check::TestFailure;

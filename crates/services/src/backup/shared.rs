@@ -11,11 +11,12 @@ use firstcome_storage::Error;
 use parking_lot::Mutex;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::bucket::Bucket;
+use super::bucket::{Bucket, BucketLogin};
 use super::name::BackupId;
+use super::new_backup::NewBackup;
 use super::shop_files::ShopFiles;
-use super::store::NewBackup;
 use super::survey::Survey;
+use crate::outbound::check::Invalid;
 
 /// How often a backup is read back: once a day.
 const READ_BACK_INTERVAL_MS: i64 = 24 * 3_600_000;
@@ -24,8 +25,10 @@ const READ_BACK_INTERVAL_MS: i64 = 24 * 3_600_000;
 #[derive(Clone)]
 pub(crate) struct SharedBucket {
     pub(crate) bucket: Bucket,
-    /// See [`super::BucketLogin::has_only_new_names`].
+    /// See [`BucketLogin::has_only_new_names`].
     has_only_new_names: bool,
+    /// See [`BucketLogin::left`].
+    left: Option<(u32, Bucket)>,
     keys: Arc<Keys>,
     /// When this node last read a backup back.
     read_back_at: Arc<Mutex<Option<Millis>>>,
@@ -38,8 +41,17 @@ impl std::fmt::Debug for SharedBucket {
 }
 
 impl SharedBucket {
-    pub(crate) fn new(bucket: Bucket, has_only_new_names: bool, keys: Arc<Keys>) -> Self {
-        Self { bucket, has_only_new_names, keys, read_back_at: Arc::default() }
+    /// Fails if the settings are malformed. It does not contact the bucket.
+    pub(crate) fn new(login: &BucketLogin, keys: Arc<Keys>) -> Result<Self, Invalid> {
+        let left = login.left.as_ref().and_then(|(since, it)| Some((*since, it.bucket().ok()?)));
+        let (bucket, has_only_new_names) = (login.bucket()?, login.has_only_new_names);
+        Ok(Self { bucket, has_only_new_names, left, keys, read_back_at: Arc::default() })
+    }
+
+    /// Returns the bucket that was connected when the data of `node` was restored.
+    pub(crate) fn as_restored(&self, node: &Node) -> Self {
+        let left = self.left.clone().filter(|it| it.0 == node.incarnation());
+        Self { bucket: left.map_or_else(|| self.bucket.clone(), |it| it.1), ..self.clone() }
     }
 
     /// Returns a handle that retries no request, and gives up on one soon.

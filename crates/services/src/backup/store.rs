@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::{fmt, io, iter};
+use std::{fmt, io};
 
 use firstcome_raft::Node;
 
-use super::Chunks;
 use super::bucket::Bucket;
 use super::directory::Directory;
 use super::name::BackupId;
+use super::new_backup::NewBackup;
 use super::shared::SharedBucket;
 
 /// Where backups are kept.
@@ -20,28 +20,6 @@ pub(super) enum Store {
     Bucket(Arc<Bucket>),
     /// The bucket of the cluster's connection.
     Shared(Arc<SharedBucket>),
-}
-
-/// A backup that is yet to be written.
-pub(crate) struct NewBackup {
-    pub(super) id: BackupId,
-    pub(super) revision: u64,
-    pub(super) chunks: Chunks,
-}
-
-impl NewBackup {
-    /// Opens a backup of the node. If the node cannot sell, the id carries the time of its last
-    /// applied entry instead of the current time.
-    pub(crate) async fn of(node: &Node) -> io::Result<Self> {
-        let mut backup = node.backup().await.map_err(io::Error::other)?;
-        let revision = backup.revision();
-        let next = move || backup.next_part().map_err(io::Error::other).transpose();
-        // A node that is cut off may lack what the others have sold since. Its backup is named after its
-        // last entry, so that nobody takes it for the newest.
-        let time = if node.can_sell() { node.log_time() } else { node.applied().now };
-        let id = BackupId { incarnation: node.incarnation(), time };
-        Ok(Self { id, revision, chunks: Box::new(iter::from_fn(next)) })
-    }
 }
 
 impl Store {

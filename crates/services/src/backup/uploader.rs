@@ -98,18 +98,27 @@ impl Backups {
         node.set_condition(BUCKET_FAILING, None);
         if let Some(stale) = stale {
             report(node, stale).await;
+        } else if node.leading_term() == Some(term) {
+            // The connection has changed. A restore from this bucket must learn of that, or it would
+            // take the end of the log here for the end of the shop.
+            self.upload_rest(node, &bucket, ROUND_TIME).await;
         }
     }
 
     /// Uploads the end of the log before this node stops, if it leads or has just led.
     pub async fn flush(&self, node: &Node) {
         let has_led = self.led_at.lock().is_some_and(|at| at.elapsed() < HANDOVER_TIME);
-        let is_due =
-            has_led && self.options.upload_log && self.gate.applies(node) && !node.is_stale();
-        let Some(bucket) = self.shared().filter(|_| is_due).map(|it| it.impatient()) else {
+        if let Some(bucket) = self.shared().filter(|_| has_led && self.gate.applies(node)) {
+            self.upload_rest(node, &bucket.impatient(), FLUSH_TIME).await;
+        }
+    }
+
+    /// Tries for up to `time` to upload what the bucket lacks, and logs a failure.
+    async fn upload_rest(&self, node: &Node, bucket: &SharedBucket, time: Duration) {
+        if !self.options.upload_log || node.is_stale() {
             return;
-        };
-        let upload_rest = async {
+        }
+        let upload = async {
             let survey =
                 Survey::take(bucket.files(node), node, &bucket.ring()?.own.fairness).await?;
             // A node that never got to compare itself may be out of date. It may also have no quorum
@@ -118,14 +127,14 @@ impl Backups {
                 return Ok(());
             }
             let Some(mut uploaded) = survey.end() else { return Ok(()) };
-            self.upload(node, &bucket, &mut uploaded).await
+            self.upload(node, bucket, &mut uploaded).await
         };
-        let error = match timeout(FLUSH_TIME, upload_rest).await {
+        let error = match timeout(time, upload).await {
             Ok(Ok(())) => return,
             Ok(Err(error)) => error.to_string(),
             Err(_) => "it does not respond".to_owned(),
         };
-        tracing::error!(error, "the bucket may lack the newest changes until the shop runs again");
+        tracing::error!(error, "{bucket:?} may lack the newest changes");
     }
 
     /// Uploads the entries after the revision `uploaded` that are applied now, and advances it. Asks
@@ -179,6 +188,8 @@ struct Position {
     uploaded: u64,
     /// Whether the bucket had a backup of this history then.
     had_backup: bool,
+    /// Whether a round since then has seen or written the claim of this history.
+    has_seen_claim: bool,
 }
 
 /// How a round has ended.
@@ -271,19 +282,19 @@ impl Uploader<'_> {
         }
     }
 
-    async fn attempt(&self, position: &mut Option<Position>) -> io::Result<Round> {
+    async fn attempt(&self, known: &mut Option<Position>) -> io::Result<Round> {
         let Self { backups, node, bucket, .. } = *self;
         let (files, ring) = (bucket.files(node), bucket.ring()?);
         let keys = &ring.own.fairness;
-        position.take_if(|it| it.surveyed_at.elapsed() >= SURVEY_INTERVAL);
-        let position = if let Some(position) = position {
+        known.take_if(|it| it.surveyed_at.elapsed() >= SURVEY_INTERVAL);
+        let position = if let Some(position) = known {
             position
         } else {
             let survey = Survey::take(files, node, keys).await?;
             if let Some(stale) = survey.compare(node).await? {
                 return Ok(Round::Stale(stale));
             }
-            position.insert(self.begin(&survey))
+            known.insert(self.begin(&survey))
         };
         let revision = node.applied().revision;
         let uploaded = if backups.options.upload_log {
@@ -299,10 +310,17 @@ impl Uploader<'_> {
         let has_backup = position.had_backup || wanted.is_none();
         match Standing::of(node.incarnation(), &claims) {
             Standing::Superseded => return Ok(Round::Stale(Stale::superseded())),
+            Standing::Unclaimed if position.has_seen_claim => {
+                // Other files may be gone too, so the next attempt compares everything again.
+                *known = None;
+                return Err(io::Error::other("files of this shop were deleted"));
+            }
             Standing::Unclaimed if has_backup => {
                 files.claim(&claims, node.incarnation(), keys).await?;
+                position.has_seen_claim = true;
             }
-            Standing::Unclaimed | Standing::Current => {}
+            Standing::Unclaimed => {}
+            Standing::Current => position.has_seen_claim = true,
         }
         uploaded.map(|()| Round::Covered { revision, listed_at, wanted })
     }
@@ -318,6 +336,11 @@ impl Uploader<'_> {
         if !survey.is_restorable() {
             backups.want_backup(uploaded);
         }
-        Position { surveyed_at: Instant::now(), uploaded, had_backup: survey.backup.is_some() }
+        Position {
+            surveyed_at: Instant::now(),
+            uploaded,
+            had_backup: survey.backup.is_some(),
+            has_seen_claim: false,
+        }
     }
 }

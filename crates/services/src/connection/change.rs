@@ -8,7 +8,7 @@ use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::restore::RestorePoint;
+use firstcome_domain::restore::{RestorePoint, Restored};
 use firstcome_domain::{Feature, Millis, PaymentId, UserId, View as _};
 use firstcome_input::secret;
 use firstcome_raft::Failure;
@@ -88,7 +88,9 @@ impl Connections {
             (serde_json::to_vec(&keys), left_behind)
         } else if service == Service::Backup {
             let before = row.map(|row| self.open(&row)).unwrap_or_default();
-            let login = changed_bucket(before, change, self.node.level());
+            let is_restored = self.node.read(|rows| rows.get::<Restored>(()).is_some())?;
+            let restored = is_restored.then(|| self.node.incarnation());
+            let login = changed_bucket(before, change, self.node.level(), restored);
             warnings.extend(self.test_bucket(&login).await?);
             (serde_json::to_vec(&login), None)
         } else {
@@ -264,12 +266,23 @@ fn changed_keys(
 }
 
 /// Returns the bucket's settings with the fields of `change` applied.
-fn changed_bucket(mut login: BucketLogin, change: &ConnectionChange, level: Level) -> BucketLogin {
+/// `restored` is the shop's incarnation if it is closed after a restore.
+fn changed_bucket(
+    mut login: BucketLogin,
+    change: &ConnectionChange,
+    level: Level,
+    restored: Option<u32>,
+) -> BucketLogin {
+    let mut left = login.left.take().filter(|it| Some(it.0) == restored);
     let is_same =
         |url: &String| url.trim().trim_end_matches('/') == login.url.trim_end_matches('/');
     if !change.bucket_url.as_ref().is_none_or(is_same) {
+        let restored =
+            restored.filter(|_| level.has(Feature::BucketHistory) && !login.url.is_empty());
+        left = left.or_else(|| Some((restored?, Box::new(login.clone()))));
         login.has_only_new_names = level.has(Feature::BucketHistory);
     }
+    login.left = left;
     set(&mut login.url, change.bucket_url.as_deref());
     set(&mut login.region, change.region.as_deref());
     set(&mut login.key_id, change.key_id.as_deref());

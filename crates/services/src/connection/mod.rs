@@ -106,10 +106,7 @@ impl Connections {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
             self.providers.connect(provider, account.transpose()?);
         } else if service == Service::Backup {
-            let shared = |login: BucketLogin| {
-                let bucket = login.bucket()?;
-                Ok(SharedBucket::new(bucket, login.has_only_new_names, self.keyring.keys()))
-            };
+            let shared = |login: BucketLogin| SharedBucket::new(&login, self.keyring.keys());
             self.backups.connect(row.map(|row| shared(self.open(row))).transpose()?);
         } else {
             let route = row.map(|row| self.open::<RelayLogin>(row).route(self.mailer.configured()));

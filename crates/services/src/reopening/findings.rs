@@ -114,7 +114,7 @@ impl Findings {
             .iter()
             .cloned()
             .chain(unknown)
-            .chain(self.later.and_then(Obstacle::later))
+            .chain(self.later.as_ref().and_then(Obstacle::later))
             .collect()
     }
 }
@@ -151,17 +151,22 @@ impl Obstacle {
         Some(Self { code: Self::UNKNOWN_PAYMENTS, detail })
     }
 
-    fn later(later: LaterChanges) -> Option<Self> {
+    fn later(later: &LaterChanges) -> Option<Self> {
         let what = match later.of_orders {
             0 if later.has_unknown => "changes that cannot be examined".to_owned(),
             0 => return None,
             1 => "a change of orders or money".to_owned(),
             count => format!("{count} changes of orders or money"),
         };
+        let advice = if later.is_reopened_elsewhere {
+            "the shop was reopened on another host since. If that one is the real shop, switch this \
+             one off. If it is lost too, restore from the bucket again"
+        } else {
+            "stop the old hosts, and restore from the bucket again"
+        };
+        let (bucket, until) = (&later.bucket_url, rfc3339::format(later.until?));
         let detail = format!(
-            "the bucket goes on until {}, with {what} that this data lacks: stop the old hosts, and \
-             restore from the bucket again",
-            rfc3339::format(later.until?)
+            "the bucket {bucket} goes on until {until}, with {what} that this data lacks: {advice}"
         );
         Some(Self { code: "later_changes", detail })
     }

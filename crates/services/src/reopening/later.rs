@@ -1,6 +1,6 @@
 //! What the bucket has beyond the restored point.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use firstcome_domain::restore::RestorePoint;
@@ -17,12 +17,18 @@ const READ_FILES_MAX: usize = 500;
 const PARALLEL_READS: usize = 16;
 
 /// The changes that the bucket has, and the restored data lacks.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct LaterChanges {
+    /// The address of the bucket.
+    pub bucket_url: String,
     /// The time of the latest one, or `None` if there are none.
     pub until: Option<Millis>,
     /// How many of them are about orders or money, not counting those that were given up on purpose.
     pub of_orders: u64,
+    /// How many of those were given up on purpose. A file that cannot be read counts as one.
+    pub left_out: u64,
+    /// Whether the current history is not the one that the data came from, nor this one.
+    pub is_reopened_elsewhere: bool,
     /// Whether some could not be read, so that they may be about orders too.
     pub has_unknown: bool,
 }
@@ -50,7 +56,12 @@ impl Look<'_> {
         let others = backups.iter().map(|it| it.id.incarnation);
         let highest = others.filter(|it| claims.is_empty() && *it != self.node.incarnation()).max();
         let histories = [self.point.base.map(|it| it.0), self.predecessor(claims), highest];
-        let mut found = LaterChanges::default();
+        let base = self.point.base.map(|it| it.0);
+        let mut found = LaterChanges {
+            bucket_url: format!("{:?}", self.bucket),
+            is_reopened_elsewhere: base.is_some() && self.predecessor(claims) != base,
+            ..LaterChanges::default()
+        };
         for incarnation in histories.into_iter().flatten().collect::<BTreeSet<_>>() {
             let own: Vec<_> =
                 backups.iter().filter(|it| it.id.incarnation == incarnation).collect();
@@ -86,31 +97,29 @@ impl Look<'_> {
         }
         found.until = found.until.max(log.iter().map(|it| it.time).max());
 
-        log.retain(|it| counts(it.time));
-        found.has_unknown |= log.len() > READ_FILES_MAX;
-        log.truncate(READ_FILES_MAX);
+        // The newest files matter most, because older ones may have been given up on purpose.
+        let mut unread: Vec<_> = log.drain(..log.len().saturating_sub(READ_FILES_MAX)).collect();
         // Timers stand still here, so this is when the old history had its next one to run.
         let next_timer = self.node.read(View::next_due).map_err(io::Error::other)?;
-        let mut revisions = BTreeSet::new();
-        let mut reads =
-            stream::iter(log).map(|file| self.read(incarnation, file)).buffered(PARALLEL_READS);
-        while let Some(read) = reads.next().await {
-            let Ok(commands) = read else {
-                found.has_unknown = true;
-                break;
-            };
+        let mut changes = BTreeMap::new();
+        let reads = stream::iter(log.clone()).map(|file| self.read(incarnation, file));
+        let mut reads = reads.buffered(PARALLEL_READS);
+        let mut read_files = 0;
+        while let Some(Ok(commands)) = reads.next().await {
+            read_files += 1;
             for (Stamp { revision, now }, action) in commands {
                 let runs_timers =
                     matches!(action, Action::Tick(_)) && next_timer.is_some_and(|at| at <= now);
-                if is_later(revision.get(), now)
-                    && counts(now)
-                    && (runs_timers || may_change_orders(&action))
-                {
-                    revisions.insert(revision);
+                if is_later(revision.get(), now) && (runs_timers || may_change_orders(&action)) {
+                    changes.insert(revision, now);
                 }
             }
         }
-        found.of_orders += revisions.len() as u64;
+        unread.extend(log.drain(read_files..));
+        found.has_unknown |= unread.iter().any(|it| counts(it.time));
+        found.of_orders += changes.values().filter(|time| counts(**time)).count() as u64;
+        let times = changes.into_values().chain(unread.iter().map(|it| it.time));
+        found.left_out += times.filter(|time| !counts(*time)).count() as u64;
         Ok(())
     }
 

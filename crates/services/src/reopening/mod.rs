@@ -39,6 +39,9 @@ use crate::payment::{Providers, Reconciler, UnknownPayment};
 /// How often the rows are read while the leader reconciles.
 const PERIOD: Duration = Duration::from_millis(100);
 
+const NO_BUCKET: &str = "no bucket shows what came after that time, and an old host that returns will \
+                         not close: see \"A shop without a bucket\" in `firstcome manual runbook/reopen`";
+
 /// What the operator has decided.
 #[derive(Default, Debug)]
 pub struct Choices {
@@ -115,10 +118,13 @@ impl Reopening<'_> {
                 Err(code) => found.unchecked.push(Obstacle::provider_failed(provider, code)),
             }
         }
-        if let Some(bucket) = self.bucket()
-            && let Err(error) = self.look(&bucket, &mut found).await
-        {
-            found.warnings.push(unanswered(&bucket, &error));
+        match self.bucket() {
+            Some(bucket) => {
+                let failure = self.look(&bucket, &mut found).await.err();
+                found.warnings.extend(failure.map(|error| unanswered(&bucket, &error)));
+            }
+            None if found.point.is_rehearsal => {}
+            None => found.warnings.push(NO_BUCKET.to_owned()),
         }
         node.read(|rows| found.find_draws(rows))?;
         Ok(Some(found))
@@ -326,11 +332,11 @@ impl Reopening<'_> {
             .flatten()
     }
 
-    /// Returns the bucket that holds the shop's history, if there is one.
+    /// Returns the bucket that the old hosts have used, if there is one.
     fn bucket(&self) -> Option<SharedBucket> {
         let shared =
             self.backups.shared().filter(|_| self.node.level().has(Feature::BucketHistory));
-        shared.map(|it| it.impatient())
+        shared.map(|it| it.as_restored(self.node).impatient())
     }
 }
 
@@ -338,6 +344,7 @@ impl Reopening<'_> {
 fn unanswered(bucket: &SharedBucket, error: &io::Error) -> String {
     format!(
         "the bucket {bucket:?} fails ({error}), so it may have later changes. Until it works again and \
-         gets this shop's claim, an old host that returns will not close"
+         gets this shop's claim, an old host that returns will not close. If it is gone for good, connect \
+         another with `firstcome connection set backup`"
     )
 }

@@ -145,6 +145,7 @@ impl<'a> BucketSource<'a> {
     /// Returns the id and the backups of the one shop in the bucket that the master key fits.
     async fn find_shop(&self, dir: &Path) -> anyhow::Result<(String, Vec<Candidate>)> {
         let mut shops = self.list_shops(dir).await?;
+        let has_shops = !shops.is_empty();
         shops.retain(|id, backups| !backups.is_empty() && self.cluster.is_none_or(|it| it == id));
         let (mut fitting, mut misfit) = (Vec::new(), None);
         for (id, mut backups) in shops {
@@ -178,6 +179,9 @@ impl<'a> BucketSource<'a> {
             ))
             .into(),
             (None, Some(id)) => refused(format!("{bucket:?} has no backup of the cluster {id}")),
+            (None, None) if has_shops => {
+                refused(format!("{bucket:?} has other files of a shop, but no backup"))
+            }
             (None, None) => {
                 refused(format!("{bucket:?} has no backups: check the URL, including its folder"))
             }

@@ -29,6 +29,10 @@ pub struct BucketLogin {
     /// a cluster's id in its name is this shop's.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_only_new_names: bool,
+    /// If the URL was changed while the shop was closed after a restore: the incarnation of that time,
+    /// and the earlier settings. The old hosts use those, so the reopening must check and claim there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left: Option<(u32, Box<Self>)>,
 }
 
 impl BucketLogin {
@@ -42,8 +46,12 @@ impl BucketLogin {
             return Err(Invalid::required(pointer));
         }
         let region = if region.is_empty() { &BucketOptions::default().region } else { region };
-        let (s3, folder) = locate(url, region)
-            .ok_or_else(|| Invalid::new("/bucket_url", &format!("must be {URL_FORM}")))?;
+        let (s3, folder) = locate(url, region).ok_or_else(|| {
+            Invalid::new(
+                "/bucket_url",
+                &format!("must be {URL_FORM}, in ASCII and without spaces, ?, # or %"),
+            )
+        })?;
         let secret = secret::phrase(secret).map_err(|why| Invalid::new("/secret_key", &why))?;
         Ok(Bucket {
             s3,
