@@ -205,6 +205,7 @@ impl Host {
 }
 
 impl Drop for Host {
+    #[allow(clippy::print_stderr, reason = "the log explains why a test has failed")]
     fn drop(&mut self) {
         if let Some(node) = self.node.as_ref().filter(|_| std::thread::panicking()) {
             eprintln!("the log of {}:\n{}", self.name, node.log());

@@ -102,12 +102,9 @@ fn take_part(
         ..4 => buyer.join(api, &drop.draw),
         _ => buyer.order(api, &drop.sale).or_else(|| buyer.join(api, &drop.sale)),
     })?;
-    let order = step(&|api| match id.starts_with("ord_") {
-        true => Some(id.clone()),
-        false => buyer.get(api, &format!("/v1/waitlist-entries/{id}"))?["order_id"]
-            .as_str()
-            .map(Into::into),
-    })?;
+    let path = format!("/v1/waitlist-entries/{id}");
+    let turn = |api: &str| buyer.get(api, &path)?["order_id"].as_str().map(str::to_owned);
+    let order = if id.starts_with("ord_") { id } else { step(&turn)? };
     if [5, 7].contains(&number) {
         thread::sleep(STEP * 25);
         let path = format!("/v1/orders/{order}/cancellations");

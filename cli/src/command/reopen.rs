@@ -54,16 +54,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
     let response = client.send(op::get_reopening_plan()).await?;
     let plan = response.parse_success::<PlanBody>()?;
-    let Some(plan) = plan.filter(|it| it.restored_to.is_some()) else {
+    let Some(mut plan) = plan.filter(|it| it.restored_to.is_some()) else {
         return print(&response, format, describe);
     };
+    plan.obstacles.retain(|it| !(args.refund_unknown && it.code == Obstacle::UNKNOWN_PAYMENTS));
     if format.is_json() {
         output::note(describe(&plan).trim_end());
     } else {
         output::write(&describe(&plan));
     }
-    let is_removed = |code: &str| args.refund_unknown && code == Obstacle::UNKNOWN_PAYMENTS;
-    if !args.force && !plan.obstacles.iter().all(|it| is_removed(&it.code)) {
+    if !args.force && !plan.obstacles.is_empty() {
         let why = "the shop stays closed: remove what stands in the way, or accept it with --force";
         return Err(ExitError::new(Exit::Refused, why).into());
     }
@@ -145,7 +145,7 @@ fn describe_later(later: &LaterChanges) -> String {
     }
     if later.reopened_elsewhere {
         lines.push(
-            "The shop was reopened after that time. If it still runs there, this closes it."
+            "The shop was reopened after that time. If it still runs there, reopening it here closes it."
                 .to_owned(),
         );
     }

@@ -159,3 +159,21 @@ fn an_old_host_closes_although_the_restored_shop_has_another_bucket() {
     old.until_prints("alarm list", "alarm stale_data");
     second.refuses("reopen --yes", "was reopened on another host");
 }
+
+#[test]
+fn of_two_reopenings_at_once_the_quicker_one_wins() {
+    let (world, bucket, mut old) = shop();
+    let sale = old.sale(5, "");
+    until_uploaded(&bucket, &old);
+    old.kill();
+    let [slow, quick] = [(); 2].map(|()| world.restore());
+    bucket.state().faults.push_back((Operation::Complete, Fault::Held));
+    std::thread::scope(|scope| {
+        scope.spawn(|| slow.refuses("reopen --yes", "was reopened on another host"));
+        until("the backup is under way", || bucket.state().is_holding.then_some(()));
+        quick.ok("reopen --yes");
+        bucket.state().is_holding = false;
+    });
+    assert_eq!(bucket.state().keys(".claim").len(), 2);
+    world.buyers(1)[0].buy(&quick, &sale);
+}

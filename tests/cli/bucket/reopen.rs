@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use firstcome_testing::s3::Fault;
+
 use super::{shop, until_uploaded};
 use crate::support::bucket_shop::{BUCKET_KEY, Host, World};
 use crate::support::cluster::until;
@@ -120,4 +122,43 @@ fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
     fs::rename(here.join("saved.key"), here.join("copy.key")).expect("the copy");
     host.ok("keys check copy.key");
     assert!(!is_asked());
+}
+
+#[test]
+fn payments_that_were_accepted_once_are_not_refunded_later_and_lost_refunds_are_named() {
+    let world = World::new("none");
+    let mut old = world.found("");
+    let (sale, buyers) = (old.sale(2, ""), world.buyers(2));
+    let refunded = buyers[0].buy(&old, &sale);
+    old.ok("backup save shop.backup");
+    buyers[1].buy(&old, &sale);
+    old.ok(&format!("order refund {refunded} --amount 5 --reason dent"));
+    until("Stripe has refunded", || world.stripe.account().books().refunds.first().map(|_| ()));
+    old.kill();
+    let mut host = restore_backup(&world);
+    assert!(host.ok("reopen --yes --force").contains(&format!("before you ship: {refunded}")));
+    host.ok("backup save shop.backup");
+    host.kill();
+
+    let printed = restore_backup(&world).ok("reopen --yes --refund-unknown");
+    assert!(printed.contains("accepted at an earlier reopening"), "{printed}");
+    assert_eq!(world.stripe.account().books().refunds.len(), 1);
+}
+
+#[test]
+fn a_shop_that_reopens_while_its_bucket_is_down_claims_and_compares_later() {
+    let (world, bucket, mut old) = shop();
+    let sale = old.sale(5, "");
+    old.ok("backup save shop.backup");
+    world.buyers(1)[0].order(&old.api, &sale).expect("an order");
+    until_uploaded(&bucket, &old);
+    old.kill();
+    bucket.state().lasting_fault = |_| Some(Fault::Dropped);
+    let host = restore_backup(&world);
+    assert!(host.ok("reopen --yes").contains("warning: the bucket"));
+    bucket.state().lasting_fault = |_| None;
+    host.until_prints("alarm list", "alarm orders_lost");
+    old.start();
+    old.until_prints("alarm list", "alarm stale_data");
+    world.buyers(1)[0].buy(&host, &sale);
 }

@@ -3,7 +3,6 @@
 //! It does not check signatures; `tests/tools/bucket.rs` uses a server that does.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::ops::Bound;
@@ -308,26 +307,25 @@ impl State {
             let (key, _) = self.objects.range((from.clone(), Bound::Unbounded)).next()?;
             key.strip_prefix(prefix)
         };
-        let mut fields = String::new();
+        let mut fields = Vec::new();
         for _ in 0..self.page_keys {
             let Some(rest) = next(&from) else { break };
             let folder = rest.split_once('/').filter(|_| query.contains_key("delimiter"));
             from = Bound::Excluded(if let Some((folder, _)) = folder {
-                let _ = write!(
-                    fields,
+                fields.push(format!(
                     "<CommonPrefixes><Prefix>{prefix}{folder}/</Prefix></CommonPrefixes>"
-                );
+                ));
                 format!("{prefix}{folder}/{}", char::MAX)
             } else {
-                let _ = write!(fields, "<Contents><Key>{prefix}{rest}</Key></Contents>");
+                fields.push(format!("<Contents><Key>{prefix}{rest}</Key></Contents>"));
                 format!("{prefix}{rest}")
             });
         }
-        let _ = write!(fields, "<IsTruncated>{}</IsTruncated>", next(&from).is_some());
+        fields.push(format!("<IsTruncated>{}</IsTruncated>", next(&from).is_some()));
         if let (Some(_), Bound::Excluded(token)) = (next(&from), &from) {
-            let _ = write!(fields, "<NextContinuationToken>{token}</NextContinuationToken>");
+            fields.push(format!("<NextContinuationToken>{token}</NextContinuationToken>"));
         }
-        document("ListBucketResult", &fields)
+        document("ListBucketResult", &fields.concat())
     }
 }
 

@@ -1306,6 +1306,7 @@ pub fn level_6_rows() -> (RestorePoint, StaleData, KeyCopy) {
         lost_until: Millis::new(372),
         given_up_until: Some(Millis::new(373)),
         is_rehearsal: true,
+        accepted: vec![OrderId::new(380)],
     };
     let (since, shared_until) = (Millis::new(374), Some(Revision::new(375)));
     (point, StaleData { reason: "behind".into(), since, shared_until }, KeyCopy { version: 376 })

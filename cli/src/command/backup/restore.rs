@@ -29,8 +29,8 @@ and payments, mail and webhooks are held. Next:
   1. Start this node, and take a new backup.
   2. On the other machines, one by one, with empty data directories: firstcome cluster join
      (on hosts that `init --address` or `join` set up: sudo firstcome join)
-  3. Log in, and record lost bank transfers, shipments and refunds again, or goods and money can go
-     out twice.
+  3. Log in, and record lost shipments and bank transfers again, including refunds by transfer, or
+     goods and money can go out twice.
   4. Compare with your payment provider, and open the shop: firstcome reopen
 See `firstcome manual runbook/reopen`.";
 

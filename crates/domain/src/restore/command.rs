@@ -48,7 +48,7 @@ pub struct RestoreDeclare {
 }
 
 /// Records where a restore or a recovery left the earlier history.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RestorePointSet(pub RestorePoint);
 
 /// Closes the shop, because the leader has found a later state of it in the bucket.

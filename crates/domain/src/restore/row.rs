@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::id::OrderId;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp};
 use crate::kernel::version::Versioned;
@@ -50,7 +51,7 @@ impl Row for RestorePurpose {
 }
 
 /// Where the latest restore or recovery left the earlier history. The row stays after the reopening.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RestorePoint {
     /// The incarnation that the data came from, and the last revision of it that the data has. It is
     /// unknown if the restore ran below level 6.
@@ -61,6 +62,13 @@ pub struct RestorePoint {
     pub given_up_until: Option<Millis>,
     /// Whether the data is a copy for a rehearsal.
     pub is_rehearsal: bool,
+    /// Lost orders whose payments an operator chose to keep. A later reopening does not refund them.
+    pub accepted: Vec<OrderId>,
+}
+
+impl RestorePoint {
+    /// The most orders in `accepted`.
+    pub const ACCEPTED_MAX: usize = 4096;
 }
 
 impl Versioned for RestorePoint {}

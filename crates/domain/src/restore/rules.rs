@@ -135,7 +135,7 @@ impl Rule for RestorePointSet {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        draft.put(self.0);
+        draft.put(self.0.clone());
         Ok(Done::Accepted)
     }
 }

@@ -137,8 +137,7 @@ fn a_paused_sale_that_opened_in_the_lost_time_is_not_drawn() {
     let mut shop = Shop::with_sale(1);
     shop.done(RESTORE, pause(SALE));
     let mut is_held_if_lost_until = |lost_until| {
-        let point =
-            RestorePoint { base: None, lost_until, given_up_until: None, is_rehearsal: false };
+        let point = RestorePoint { lost_until, ..RestorePoint::default() };
         shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(point)));
         is_draw_held(&shop.memory, &shop.sale())
     };

@@ -45,6 +45,7 @@ alarm-test_clock = Die Daten stammen von einer Testuhr
 alarm-log_time_ahead = Die Zeit des Shops geht vor
 alarm-backup_stale = Es werden keine Sicherungen erstellt
 alarm-bucket_failing = Die neuesten Änderungen erreichen den Bucket nicht
+alarm-orders_lost = Dem wiederhergestellten Shop fehlen Bestellungen
 alarm-refunds_waiting = Erstattungen warten auf den Bucket
 alarm-order_archive_incomplete = Einem Knoten fehlen archivierte Bestellungen
 alarm-archive_stale = Das Log wird nicht archiviert

@@ -45,6 +45,7 @@ alarm-test_clock = The data comes from a test clock
 alarm-log_time_ahead = The shop’s time is ahead of the clocks
 alarm-backup_stale = Backups are not being made
 alarm-bucket_failing = The latest changes do not reach the bucket
+alarm-orders_lost = The restored shop lacks orders
 alarm-refunds_waiting = Refunds are waiting for the bucket
 alarm-order_archive_incomplete = A node lacks archived orders
 alarm-archive_stale = The log is not being archived

@@ -15,7 +15,7 @@ use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
 use firstcome_storage::query::ReadView;
 
 use super::{HTTPS_CLOSED, RESTART_LOOP_STARTS, network};
-use crate::backup::{BACKUP_DAMAGED, BACKUP_FAILED, BUCKET_FAILING};
+use crate::backup::{BACKUP_DAMAGED, BACKUP_FAILED, BUCKET_FAILING, ORDERS_LOST};
 use crate::names::NAME_UNREACHABLE;
 use crate::payment::REFUNDS_WAITING;
 use crate::reminders::REMINDERS_LATE;
@@ -232,6 +232,13 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
         page: "/manual/sell/payments",
+        mail_after: AT_ONCE,
+    },
+    Check {
+        name: ORDERS_LOST,
+        test: Test::Condition(ORDERS_LOST),
+        remedy: "Pause the sales, and find the payments without an order with `firstcome payment reconcile`",
+        page: "/manual/runbook/lost-orders",
         mail_after: AT_ONCE,
     },
     Check {

@@ -9,10 +9,12 @@
 //! - `new_backup`: the bytes of a backup; `name`: its name; `retention`: which of them are kept
 //! - `shop_files`: the names in a shared bucket; `survey`: how a node compares itself with them
 //! - `uploader`: the leader's rounds; `gate`: how calls wait for them; `log_retention`: what expires
+//! - `later`: what an earlier history has beyond the restored point
 
 mod bucket;
 mod directory;
 mod gate;
+mod later;
 mod log_retention;
 mod name;
 mod new_backup;
@@ -40,11 +42,12 @@ pub use self::bucket::{Bucket, BucketLogin, BucketOptions};
 use self::directory::Directory;
 pub use self::gate::BucketGate;
 pub(crate) use self::gate::keeps_history;
+pub use self::later::LaterChanges;
+pub(crate) use self::later::Look;
 pub use self::name::BackupId;
 pub(crate) use self::new_backup::NewBackup;
 use self::schedule::{Progress, Schedule};
 pub(crate) use self::shared::SharedBucket;
-pub(crate) use self::shop_files::reach;
 pub use self::shop_files::{Claim, Contents, ListedBackup, ShopFiles};
 use self::store::Store;
 use crate::after_restore::is_on_hold;
@@ -57,6 +60,9 @@ const PROBE_TIME: Duration = Duration::from_secs(2);
 
 /// The condition of a leader whose rounds with the bucket fail, or are too slow.
 pub(crate) const BUCKET_FAILING: &str = "bucket_failing";
+
+/// The condition of a leader that has found lost orders in the bucket only after the reopening.
+pub(crate) const ORDERS_LOST: &str = "orders_lost";
 
 /// The condition of a node whose latest attempt at a backup has failed.
 pub(crate) const BACKUP_FAILED: &str = "backup_failed";
@@ -118,6 +124,8 @@ pub struct Backups {
     wanted_revision: Mutex<Option<u64>>,
     /// When this node last kept the history as the leader.
     led_at: Mutex<Option<Instant>>,
+    /// When this node found lost orders, while that raises an alarm.
+    found_lost_at: Mutex<Option<Instant>>,
     /// Whether this process has compared its data with the bucket, and found it current.
     has_compared: AtomicBool,
 }

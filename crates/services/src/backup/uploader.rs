@@ -9,15 +9,18 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use firstcome_domain::command::StaleDataReport;
-use firstcome_domain::{Action, Command, Revision};
+use firstcome_domain::restore::RestorePoint;
+use firstcome_domain::{Action, Command, Revision, View as _};
 use firstcome_raft::Node;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::gate::ROUND_TIME;
+use super::later::Look;
 use super::shared::SharedBucket;
+use super::shop_files::Claim;
 use super::survey::{Stale, Standing, Survey};
-use super::{BUCKET_FAILING, Backups, log_retention};
+use super::{BUCKET_FAILING, Backups, ORDERS_LOST, log_retention};
 
 /// How often the leader checks whether it still has the job, and whether the log has grown.
 const PERIOD: Duration = Duration::from_millis(50);
@@ -39,6 +42,8 @@ const FLUSH_TIME: Duration = Duration::from_secs(5);
 /// A node that stops hands its leadership over first, perhaps to a node that is stopping too. So it
 /// still uploads if it has led this recently.
 const HANDOVER_TIME: Duration = Duration::from_mins(1);
+/// How long lost orders raise an alarm. Nothing tells the shop when staff have dealt with them.
+const LOST_ALARM_TIME: Duration = Duration::from_hours(24);
 /// How often a node asks its peers whether the bucket has answered, until it knows that.
 const PEER_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -48,6 +53,10 @@ impl Backups {
         let learn = async {
             loop {
                 self.gate.learn_from_peers(node).await;
+                if self.found_lost_at.lock().take_if(|at| at.elapsed() > LOST_ALARM_TIME).is_some()
+                {
+                    node.set_condition(ORDERS_LOST, None);
+                }
                 sleep(PEER_INTERVAL).await;
             }
         };
@@ -190,6 +199,8 @@ struct Position {
     had_backup: bool,
     /// Whether a round since then has seen or written the claim of this history.
     has_seen_claim: bool,
+    /// Whether a round has written that claim, and the earlier history is yet to be searched.
+    has_claimed_late: bool,
 }
 
 /// How a round has ended.
@@ -317,12 +328,33 @@ impl Uploader<'_> {
             }
             Standing::Unclaimed if has_backup => {
                 files.claim(&claims, node.incarnation(), keys).await?;
-                position.has_seen_claim = true;
+                (position.has_seen_claim, position.has_claimed_late) = (true, true);
             }
             Standing::Unclaimed => {}
             Standing::Current => position.has_seen_claim = true,
         }
+        if position.has_claimed_late {
+            self.look_for_lost_orders(&claims).await?;
+            position.has_claimed_late = false;
+        }
         uploaded.map(|()| Round::Covered { revision, listed_at, wanted })
+    }
+
+    /// Makes the comparison that a reopening has left out because the bucket did not answer. The shop
+    /// has sold since, so it stays open, and raises an alarm if it lacks orders.
+    async fn look_for_lost_orders(&self, claims: &[Claim]) -> io::Result<()> {
+        let Self { backups, node, bucket, .. } = *self;
+        let point = node.read(|rows| rows.get::<RestorePoint>(())).map_err(io::Error::other)?;
+        let Some(point) = point else { return Ok(()) };
+        let look = Look { node, bucket, restored_to: point.lost_until, point: &point };
+        let later = look.later_changes(claims).await?;
+        if later.of_orders > 0 || later.has_unknown {
+            let detail = "the bucket has changes from after the restored point that this shop lacks, so \
+                          paid orders may be missing, and their units may be sold again";
+            node.set_condition(ORDERS_LOST, Some(detail.to_owned()));
+            *backups.found_lost_at.lock() = Some(Instant::now());
+        }
+        Ok(())
     }
 
     /// Lets timers and refunds run, because the survey has found nothing later. Returns where the
@@ -341,6 +373,7 @@ impl Uploader<'_> {
             uploaded,
             had_backup: survey.backup.is_some(),
             has_seen_claim: false,
+            has_claimed_late: false,
         }
     }
 }

@@ -5,7 +5,7 @@ use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{CallKind, Provider};
 use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Millis, View as _};
+use firstcome_domain::{Millis, OrderId, View as _};
 use firstcome_raft::Node;
 
 use super::Providers;
@@ -20,6 +20,8 @@ const CLOCK_SLACK_MS: i64 = 10 * 60_000;
 pub struct UnknownPayment {
     /// Who holds it.
     pub provider: Provider,
+    /// The order that was lost.
+    pub order: OrderId,
     /// The provider's id for it.
     pub provider_ref: String,
     /// What has not been refunded.
@@ -62,7 +64,8 @@ impl Providers {
             let record = gateway.charge_record(&permit, &provider_ref).await.map_err(code)?;
             let kept = record.map(|it| Money { amount: it.charge.kept(), currency: it.currency });
             if let Some(kept) = kept.filter(|it| it.amount > 0) {
-                unknown.push(UnknownPayment { provider, provider_ref, kept, email: charge.email });
+                let email = charge.email;
+                unknown.push(UnknownPayment { provider, order: id, provider_ref, kept, email });
             }
         }
         Ok(unknown)

@@ -1,5 +1,6 @@
 //! What stands between a restored shop and its reopening.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use firstcome_api_types::reconciliation::day_text;
@@ -7,13 +8,14 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::draw::row::Draw;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::product::Product;
+use firstcome_domain::reconciliation::{Difference, Reconciliation};
 use firstcome_domain::restore::lost_time::Stopped;
 use firstcome_domain::restore::{RestorePoint, Restored};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
-use super::later::LaterChanges;
+use crate::backup::LaterChanges;
 use crate::payment::UnknownPayment;
 
 /// A reason to reopen only by force.
@@ -60,9 +62,8 @@ impl Findings {
     /// Reads what the rows say at the log time `now`. Returns `None` unless the shop is on hold.
     pub(super) fn of_rows(rows: &ReadView, now: Millis) -> Option<Self> {
         let restored_to = rows.get::<Restored>(())?.to;
-        let unknown =
-            RestorePoint { base: None, lost_until: now, given_up_until: None, is_rehearsal: false };
-        let point = rows.get::<RestorePoint>(()).map_or(unknown, |it| *it);
+        let unknown = RestorePoint { lost_until: now, ..RestorePoint::default() };
+        let point = rows.get::<RestorePoint>(()).map_or(unknown, Arc::unwrap_or_clone);
         let Stopped { sales, products } = Stopped::read(rows);
         let sales = sales.into_iter().filter_map(|id| rows.get::<Sale>(id));
         let products = products.into_iter().filter_map(|id| rows.get::<Product>(id));
@@ -79,6 +80,35 @@ impl Findings {
             unchecked: Vec::new(),
             warnings: Vec::new(),
         })
+    }
+
+    /// Adds the payments that have no order, except those that an earlier reopening has accepted.
+    pub(super) fn add_unknown(&mut self, payments: Vec<UnknownPayment>) {
+        let (accepted, new): (Vec<_>, Vec<_>) =
+            payments.into_iter().partition(|it| self.point.accepted.contains(&it.order));
+        self.unknown_payments.extend(new);
+        let what =
+            "payments without an order were accepted at an earlier reopening, and are not refunded";
+        self.warn_of(what, accepted.into_iter().map(|it| it.provider_ref));
+    }
+
+    /// Warns of the orders whose provider has refunded more than the restored data says.
+    pub(super) fn find_refunds(&mut self, rows: &ReadView) {
+        let first = (Reconciliation::day_of(self.restored_to), 0);
+        let days = rows.rows::<Reconciliation>(first, usize::MAX);
+        let findings = days.iter().flat_map(|it| &it.report).flat_map(|it| &it.findings);
+        let refunded = findings.filter(|it| it.difference == Difference::RefundedThere);
+        let what = "orders were already refunded at their provider, so do not refund them again, and \
+                    check them before you ship";
+        self.warn_of(what, refunded.map(|it| it.payment.order().to_string()));
+    }
+
+    /// Adds a warning that begins with "these" and `what`, unless there are no `subjects`.
+    fn warn_of(&mut self, what: &str, subjects: impl Iterator<Item = String>) {
+        let subjects: Vec<_> = subjects.collect::<BTreeSet<_>>().into_iter().collect();
+        if !subjects.is_empty() {
+            self.warnings.push(format!("these {what}: {}", subjects.join(", ")));
+        }
     }
 
     /// Records what the bucket has. The lost time lasts at least until its latest change.
@@ -145,15 +175,15 @@ impl Obstacle {
             count => format!("{count} payments, such as {first}, have"),
         };
         let detail = format!(
-            "{which} no order, so units may be sold twice: see `firstcome reopen --dry-run`, and \
-             refund with `firstcome reopen --refund-unknown`"
+            "{which} no order, so units may be sold twice: `firstcome reopen` lists all, and \
+             refunds them with --refund-unknown"
         );
         Some(Self { code: Self::UNKNOWN_PAYMENTS, detail })
     }
 
     fn later(later: &LaterChanges) -> Option<Self> {
         let what = match later.of_orders {
-            0 if later.has_unknown => "changes that cannot be examined".to_owned(),
+            0 if later.has_unknown => "unreadable changes".to_owned(),
             0 => return None,
             1 => "a change of orders or money".to_owned(),
             count => format!("{count} changes of orders or money"),

@@ -5,10 +5,8 @@
 //! money or sell. Each step can be repeated, so an interrupted reopening is simply run again.
 //!
 //! - `findings`: what is shown, and what keeps the shop closed
-//! - `later`: what the bucket has beyond the restored point
 
 mod findings;
-mod later;
 
 use std::io;
 use std::time::Duration;
@@ -19,6 +17,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::payment::Provider;
 use firstcome_domain::product::Product;
+use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::value::{Language, Sealed};
 use firstcome_domain::{
     Action, Actor, Command, EffectId, Feature, Outcome, ProductId, SaleId, View,
@@ -30,9 +29,7 @@ use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 pub use self::findings::{DoubtfulDraw, Findings, Obstacle};
-pub use self::later::LaterChanges;
-use self::later::Look;
-use crate::backup::{Backups, NewBackup, SharedBucket};
+use crate::backup::{Backups, Look, NewBackup, SharedBucket};
 use crate::mail::{Letter, Template};
 use crate::payment::{Providers, Reconciler, UnknownPayment};
 
@@ -114,7 +111,7 @@ impl Reopening<'_> {
         found.unchecked = self.unreconciled()?;
         for provider in self.card_providers() {
             match self.providers.unknown_payments(node, provider, found.restored_to).await {
-                Ok(payments) => found.unknown_payments.extend(payments),
+                Ok(payments) => found.add_unknown(payments),
                 Err(code) => found.unchecked.push(Obstacle::provider_failed(provider, code)),
             }
         }
@@ -127,6 +124,7 @@ impl Reopening<'_> {
             None => found.warnings.push(NO_BUCKET.to_owned()),
         }
         node.read(|rows| found.find_draws(rows))?;
+        node.read(|rows| found.find_refunds(rows))?;
         Ok(Some(found))
     }
 
@@ -141,8 +139,13 @@ impl Reopening<'_> {
         self.claim_unless_blocked(&mut found, choices).await?;
         self.node.read(|rows| found.find_draws(rows))?;
         if self.node.level().has(Feature::Reopening) {
-            let point = Action::RestorePointSet(RestorePointSet(found.point));
-            self.node.propose(Command::by_node(point)).await?;
+            let mut point = found.point.clone();
+            let kept = found.unknown_payments.iter().filter(|_| !choices.refunds_unknown);
+            point.accepted.splice(..0, kept.map(|it| it.order));
+            point.accepted.truncate(RestorePoint::ACCEPTED_MAX);
+            self.node
+                .propose(Command::by_node(Action::RestorePointSet(RestorePointSet(point))))
+                .await?;
         }
         if choices.refunds_unknown {
             let failed = self.refund(&found.unknown_payments, actor, &mut done).await?;
@@ -168,7 +171,7 @@ impl Reopening<'_> {
         let bucket = self.bucket().filter(|_| found.later.is_some());
         let mut obstacles = self.remaining(found, choices);
         if let Some(bucket) = bucket.as_ref().filter(|_| obstacles.is_empty()) {
-            if let Err(error) = self.claim(bucket, found).await {
+            if let Err(error) = self.claim(bucket, found, choices).await {
                 found.warnings.push(unanswered(bucket, &error));
             }
             obstacles = self.remaining(found, choices);
@@ -201,10 +204,20 @@ impl Reopening<'_> {
     }
 
     /// Uploads a backup, writes the next claim, and looks at the old history once more.
-    async fn claim(&self, bucket: &SharedBucket, found: &mut Findings) -> io::Result<()> {
+    async fn claim(
+        &self,
+        bucket: &SharedBucket,
+        found: &mut Findings,
+        choices: &Choices,
+    ) -> io::Result<()> {
         let (node, ring) = (self.node, bucket.ring()?);
         let (files, keys) = (bucket.files(node), &ring.own.fairness);
         bucket.put(node, NewBackup::of(node).await?).await?;
+        // The upload takes time. A claim would close a shop that was reopened elsewhere meanwhile.
+        self.look(bucket, found).await?;
+        if !self.remaining(found, choices).is_empty() {
+            return Ok(());
+        }
         let claims = files.claims(Some(keys)).await?;
         if claims.last().is_none_or(|it| it.incarnation != node.incarnation()) {
             files.claim(&claims, node.incarnation(), keys).await?;
@@ -226,12 +239,13 @@ impl Reopening<'_> {
     /// Records in `found` what the bucket has beyond the restored point.
     async fn look(&self, bucket: &SharedBucket, found: &mut Findings) -> io::Result<()> {
         let claims = bucket.files(self.node).claims(Some(&bucket.ring()?.own.fairness)).await?;
-        found.set_later(self.look_at(bucket, found).later_changes(&claims).await?);
+        let later = self.look_at(bucket, found).later_changes(&claims).await?;
+        found.set_later(later);
         Ok(())
     }
 
-    const fn look_at<'b>(&'b self, bucket: &'b SharedBucket, found: &Findings) -> Look<'b> {
-        Look { node: self.node, bucket, restored_to: found.restored_to, point: found.point }
+    const fn look_at<'b>(&'b self, bucket: &'b SharedBucket, found: &'b Findings) -> Look<'b> {
+        Look { node: self.node, bucket, restored_to: found.restored_to, point: &found.point }
     }
 
     /// Refunds payments and queues the mails to their buyers. Returns the refunds that failed.
@@ -343,7 +357,8 @@ impl Reopening<'_> {
 /// Returns the warning for a bucket that could not be searched or claimed.
 fn unanswered(bucket: &SharedBucket, error: &io::Error) -> String {
     format!(
-        "the bucket {bucket:?} fails ({error}), so it may have later changes. Until it works again and \
+        "the bucket {bucket:?} fails ({error}), so it may have later orders, also those of payments \
+         that seem to have none. Until it works again and \
          gets this shop's claim, an old host that returns will not close. If it is gone for good, connect \
          another with `firstcome connection set backup`"
     )

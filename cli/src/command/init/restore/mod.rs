@@ -46,7 +46,8 @@ and API keys are revoked, and passwords are those of the backup. To reopen it (`
   1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
-  3. Record any bank transfers, shipments and refunds after that time again, or they can go out twice.
+  3. Record lost shipments and bank transfers again, including refunds by transfer, or goods and
+     money can go out twice.
   4. Compare with the payment providers, and open the shop: firstcome reopen";
 
 const ABOUT_A_COPY: &str = "\

@@ -10,7 +10,8 @@ use firstcome_raft::Node;
 use firstcome_storage::log_archive::FileName;
 use futures_util::{StreamExt as _, stream};
 
-use crate::backup::{Claim, ListedBackup, SharedBucket, reach};
+use super::shared::SharedBucket;
+use super::shop_files::{Claim, ListedBackup, reach};
 
 /// If more files than this would have to be read, the changes count as unknown.
 const READ_FILES_MAX: usize = 500;
@@ -34,24 +35,24 @@ pub struct LaterChanges {
 }
 
 /// One look at the bucket by a restored shop.
-pub(super) struct Look<'a> {
-    pub(super) node: &'a Node,
-    pub(super) bucket: &'a SharedBucket,
+pub(crate) struct Look<'a> {
+    pub(crate) node: &'a Node,
+    pub(crate) bucket: &'a SharedBucket,
     /// The log time that the data was restored to.
-    pub(super) restored_to: Millis,
-    pub(super) point: RestorePoint,
+    pub(crate) restored_to: Millis,
+    pub(crate) point: &'a RestorePoint,
 }
 
 impl Look<'_> {
     /// Returns the history that was current before this one: the latest other one in `claims`, or else
     /// the one that the data came from.
-    pub(super) fn predecessor(&self, claims: &[Claim]) -> Option<u32> {
+    pub(crate) fn predecessor(&self, claims: &[Claim]) -> Option<u32> {
         let mut others = claims.iter().map(|it| it.incarnation);
         others.rfind(|it| *it != self.node.incarnation()).or(self.point.base.map(|it| it.0))
     }
 
     /// Searches the history that the data came from, and the one that was current before this one.
-    pub(super) async fn later_changes(&self, claims: &[Claim]) -> io::Result<LaterChanges> {
+    pub(crate) async fn later_changes(&self, claims: &[Claim]) -> io::Result<LaterChanges> {
         let backups = self.bucket.files(self.node).backups().await?;
         let others = backups.iter().map(|it| it.id.incarnation);
         let highest = others.filter(|it| claims.is_empty() && *it != self.node.incarnation()).max();
