@@ -97,8 +97,11 @@ impl Findings {
         let first = (Reconciliation::day_of(self.restored_to), 0);
         let days = rows.rows::<Reconciliation>(first, usize::MAX);
         let findings = days.iter().flat_map(|it| &it.report).flat_map(|it| &it.findings);
-        let refunded = findings.filter(|it| it.difference == Difference::RefundedThere);
-        let what = "orders were already refunded at their provider, so do not refund them again, and \
+        let refunded = findings.filter(|it| {
+            matches!(it.difference, Difference::RefundedThere | Difference::AmountDiffers)
+        });
+        let what = "orders were already refunded at their provider, wholly or in part. Do not refund \
+                    them again, and \
                     check them before you ship";
         self.warn_of(what, refunded.map(|it| it.payment.order().to_string()));
     }

@@ -15,6 +15,7 @@ mod staging;
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use firstcome_api_types::{op, rfc3339};
 use firstcome_config::Config;
@@ -256,6 +257,10 @@ impl Restore<'_> {
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
         let Self { paths, address, answers, request, ref master, ref input } = *self;
         paths.require_no_data()?;
+        // A history is numbered by the second in which it begins. Waiting for the next one keeps a
+        // script's restores apart, so that they cannot share a claim.
+        let elapsed_ms = firstcome_terminal::rfc3339::now_ms().rem_euclid(1000).unsigned_abs();
+        tokio::time::sleep(Duration::from_millis(1000 - elapsed_ms)).await;
         let staging = Staging::new(Path::new(&paths.data))?;
         let downloaded;
         let (source, (data, node_id)) = match input {
