@@ -38,10 +38,9 @@ use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::{Decoder, Encoder, Level, Versioned};
 pub use crate::keyring::command::{
-    ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
-    MasterVersionAdd, MasterVersionRetire, RekeyedUser, UsersRekey,
+    ClusterKeyAdd, ClusterKeysStep, KeyCopyConfirm, KeyringCreate, MasterCheck,
+    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, RekeyedUser, UsersRekey,
 };
-pub use crate::keyring::copy::KeyCopyConfirm;
 pub use crate::mailing::command::{MailingStep, MessageSend, MessageStop};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;

@@ -36,8 +36,7 @@ use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
 use crate::kernel::value::{Millis, RowStamp};
-use crate::keyring::copy::KeyCopy;
-use crate::keyring::row::Keyring;
+use crate::keyring::row::{KeyCopy, Keyring};
 use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]

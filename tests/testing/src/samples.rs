@@ -34,7 +34,7 @@ use firstcome_domain::image::sizes::{ImageSizes, Size, SizeFile};
 use firstcome_domain::invitation::{Invitation, Invitations, JoiningHost};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::Pass;
-use firstcome_domain::keyring::copy::KeyCopy;
+use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;

@@ -98,3 +98,12 @@ impl Versioned for KeyringCreate {}
 impl Versioned for MasterVersionAdd {}
 impl Versioned for MasterVersionActivate {}
 impl Versioned for MasterVersionRetire {}
+
+/// `POST /v1/admin/key-copy-checks`. The node that took the request has compared the copy.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct KeyCopyConfirm {
+    /// The version that the copy has.
+    pub version: u32,
+}
+
+impl Versioned for KeyCopyConfirm {}

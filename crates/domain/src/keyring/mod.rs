@@ -11,7 +11,6 @@
 //! time; an index of the accounts shows what is left.
 
 pub mod command;
-pub mod copy;
 mod in_use;
 pub mod row;
 pub(crate) mod rules;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::email_code::row::PROOF_LIFE_MS;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
+use crate::kernel::version::Versioned;
 
 /// The most versions of the master key, retired ones included.
 pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
@@ -222,4 +223,23 @@ impl Row for Keyring {
     fn key(&self) {}
 
     stamped!(row);
+}
+
+/// A version of the master key that was found in a copy of the key file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct KeyCopy {
+    /// The number of the version.
+    pub version: u32,
+}
+
+impl Versioned for KeyCopy {}
+
+impl Row for KeyCopy {
+    const TABLE: TableId = TableId(147);
+    const NAME: &'static str = "key_copies";
+    type Key = u32;
+
+    fn key(&self) -> u32 {
+        self.version
+    }
 }

@@ -2,11 +2,12 @@
 //! retired.
 
 use super::command::{
-    ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
-    MasterVersionAdd, MasterVersionRetire, REKEYED_MAX, RekeyedUser, UsersRekey,
+    ClusterKeyAdd, ClusterKeysStep, KeyCopyConfirm, KeyringCreate, MasterCheck,
+    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, REKEYED_MAX, RekeyedUser,
+    UsersRekey,
 };
 use super::row::{
-    CLUSTER_KEYS_MAX, ClusterKey, KeyState, Keyring, KeyringEntry, MASTER_VERSIONS_MAX,
+    CLUSTER_KEYS_MAX, ClusterKey, KeyCopy, KeyState, Keyring, KeyringEntry, MASTER_VERSIONS_MAX,
     MasterState, MasterVersion, Purpose,
 };
 use crate::draft::Draft;
@@ -16,8 +17,10 @@ use crate::email_code::row::CODE_LIFE_MS;
 use crate::email_code::rules::move_codes;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::value::{Millis, RowStamp, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::restore::hold as restore;
@@ -376,4 +379,17 @@ fn check_keys(keys: &[ClusterKey], master: Option<u32>) -> Result<(), Refusal> {
         Some(key.master) == master && (1..=SEALED_BYTES_MAX).contains(&key.wrapped.0.len())
     };
     field::require(keys.iter().all(fits), "/keys", "invalid")
+}
+
+impl Rule for KeyCopyConfirm {
+    const SINCE: Level = Feature::KeyCopy.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        draft.put(KeyCopy { version: self.version });
+        Ok(Done::Noted(format!("version {}", self.version)))
+    }
 }

@@ -8,7 +8,7 @@ use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::row::REVISIONS;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::Keyring;
-use firstcome_domain::keyring::copy::KeyCopy;
+use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_domain::sale::row::{Sale, SalesByClosed};
