@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::draft::Draft;
 use crate::journal::event::{Event, SaleEvent};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
 use crate::order::row::{Order, Status};
 use crate::product::row::Product;
@@ -13,15 +14,21 @@ use crate::sale::row::{Phase, Sale};
 use crate::sale::variant;
 use crate::seeded::orders as seeded;
 use crate::stock::row::{Balances, Pool, PoolId};
+use crate::view::View as _;
 
-/// Publishes one `stock.changed` per written pool, then an event for each sale that sold out or
-/// became available again.
+/// Publishes one `stock.changed` per written pool and per whole sale that it is part of, then an event
+/// for each sale that sold out or became available again.
 pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
     let mut events = Vec::new();
     let mut emptied_or_filled = Vec::new();
+    let wholes = whole_sales(draft);
+    let event_of =
+        |it: &Pool| Event::StockChanged { pool: it.id, balances: it.balances, waiting: it.waiting };
     for (before, now) in draft.written::<Pool>() {
         let (pool, balances) = (now.id, now.balances);
-        events.push(Event::StockChanged { pool, balances, waiting: now.waiting });
+        if wholes.iter().all(|whole| whole.id != pool) {
+            events.push(event_of(now));
+        }
         if let (PoolId::Sale(sale), Some(before)) = (pool, before) {
             let (had, has) = (before.balances.available, balances.available);
             if (had == 0) != (has == 0) {
@@ -29,6 +36,7 @@ pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
             }
         }
     }
+    events.extend(wholes.iter().map(event_of));
     let parents =
         emptied_or_filled.iter().filter_map(|(id, _)| draft.get::<Sale>(*id)?.extra.parent);
     for parent in parents.collect::<BTreeSet<_>>() {
@@ -46,6 +54,26 @@ pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
         events.push(Event::Sale { sale: id, what, phase });
     }
     draft.add_derived(events);
+}
+
+/// Returns the summed stock of each sale with variants whose stock this decision has changed. Returns
+/// nothing below feature level 6.
+fn whole_sales(draft: &Draft<'_>) -> Vec<Pool> {
+    let rows = draft.after();
+    let whole_of = |(_, pool): (Option<&Pool>, &Pool)| {
+        let PoolId::Sale(id) = pool.id else { return None };
+        let sale = rows.get::<Sale>(id)?;
+        sale.extra.parent.or((!sale.extra.variants.is_empty()).then_some(id))
+    };
+    let wholes = draft.written::<Pool>().filter_map(whole_of);
+    let wholes: BTreeSet<_> = wholes.filter(|_| draft.has(Feature::WholeSaleStock)).collect();
+    let total = |id| {
+        let pool_of = |id| rows.get::<Pool>(PoolId::Sale(id));
+        let sale = rows.get::<Sale>(id)?;
+        let pools = sale.extra.variants.iter().filter_map(|id| pool_of(*id));
+        Some(pools.fold(*pool_of(id)?, |sum, pool| variant::add(sum, &pool)))
+    };
+    wholes.into_iter().filter_map(total).collect()
 }
 
 /// Returns a parent sale with its available units, if this decision sold it out or made it

@@ -45,13 +45,16 @@ pub use crate::mailing::command::{MailingStep, MessageSend, MessageStop};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
-    OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderCreate,
-    OrderCreateFor, OrderDeliver, OrderExchange, OrderRefund, OrderReinstate, OrderReturn,
-    OrderReturnLines, OrderShip, OrderWithdraw, OrdersAcknowledge, ReceivedLine, RequestedLine,
+    CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderCancelWithRestock,
+    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderDeliverAt, OrderExchange,
+    OrderRedirect, OrderRefund, OrderReinstate, OrderReturn, OrderReturnLines, OrderShip,
+    OrderUnpack, OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine, RequestedLine,
     ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalByCode,
     WithdrawalDecide, WithdrawalRecord,
 };
-pub use crate::order::reservation::{OrderCommit, OrderReserve, WaitlistReserve, WishlistReserve};
+pub use crate::order::reservation::{
+    OrderCommit, OrderReserve, Reserve, ReserveExtra, WaitlistReserve, WishlistReserve,
+};
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
@@ -413,14 +416,20 @@ macro_rules! list_commands {
     265 ReminderBook,
     266 ReminderCancel,
     267 ReminderStep,
-    268 OrderReserve,
-    269 WishlistReserve,
-    270 WaitlistReserve,
+    268 OrderReserve + ReserveExtra,
+    269 WishlistReserve + ReserveExtra,
+    270 WaitlistReserve + ReserveExtra,
     271 OrderCommit,
     272 RestorePointSet,
     273 StaleDataReport,
     274 UnknownPaymentRefund,
     275 KeyCopyConfirm,
+    276 OrdersPack,
+    277 OrderUnpack,
+    278 CancellationAsk,
+    279 CancellationReject,
+    280 OrderDeliverAt,
+    281 OrderRedirect,
     $($more)*
     } };
 }

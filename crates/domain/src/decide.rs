@@ -9,11 +9,10 @@ use std::sync::Arc;
 
 use crate::audit::rules as audit;
 use crate::change::Change;
-use crate::command::{
-    Action, Actor, Command, OrderReserve, WaitlistJoin, WaitlistReserve, WishlistSet,
-};
+use crate::command::{Action, Actor, Command, Reserve, WaitlistJoin, WishlistSet};
 use crate::draft::Draft;
 use crate::draw::report::{acts, terms};
+use crate::effect::order_mails;
 use crate::extension::rules as extension;
 use crate::journal::event::Event;
 use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
@@ -241,14 +240,16 @@ pub fn early_refusal(
     let later = clock.map_or(log_time, |clock| log_time.max(clock));
     let draft_at = |now| Draft::new(view, Stamp { now, ..Stamp::default() });
     if let Action::WishlistSet(WishlistSet { target, .. })
-    | Action::WaitlistReserve(WaitlistReserve(WaitlistJoin { target, .. }))
+    | Action::WaitlistReserve(Reserve { command: WaitlistJoin { target, .. }, .. })
     | Action::WaitlistJoin(WaitlistJoin { target, .. }) = &command.action
     {
         return create::target(&mut draft_at(later), *target).err();
     }
     // An order of a whole wishlist is never refused here: the list may have changed since the view.
-    let (Action::OrderCreate(fields) | Action::OrderReserve(OrderReserve(fields)), Some(customer)) =
-        (&command.action, command.actor.user())
+    let (
+        Action::OrderCreate(fields) | Action::OrderReserve(Reserve { command: fields, .. }),
+        Some(customer),
+    ) = (&command.action, command.actor.user())
     else {
         return None;
     };
@@ -391,6 +392,7 @@ fn end(
     transfer::follow(&mut draft);
     payment_events::follow(&mut draft);
     revenue::follow(&mut draft);
+    order_mails::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);
     checks::publish_stock(&mut draft);

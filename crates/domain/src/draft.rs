@@ -214,6 +214,12 @@ impl<'a> Draft<'a> {
         })
     }
 
+    /// Returns each stored row of type `R` that this draft has deleted.
+    pub(crate) fn deleted<R: Declared>(&self) -> impl Iterator<Item = &R> {
+        let gone = self.slots.written_in(R::TABLE).filter(|slot| slot.now.is_none());
+        gone.filter_map(|slot| slot.before.as_ref().and_then(R::from_any).map(|row| &**row))
+    }
+
     /// Returns whether this draft has written or deleted the row with this key.
     pub(crate) fn has_written<R: Declared>(&self, key: R::Key) -> bool {
         self.is_written(R::TABLE, Key::of(&key))

@@ -23,7 +23,7 @@ use crate::draw::report::row::{
 };
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
-use crate::effect::row::{BuyerMails, BuyerMailsByEnd};
+use crate::effect::row::{BuyerMails, BuyerMailsByEnd, MailedOrder, MailsByOrder};
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd, IssuedCodesByMail};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
@@ -41,6 +41,7 @@ use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
+use crate::order::row::AwaitedTransfers;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
     OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
@@ -70,6 +71,7 @@ use crate::settings::row::Settings;
 use crate::settings::row::SettingsExtra;
 use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
+use crate::shop::terms::FormerPromises;
 use crate::shop::terms::Terms;
 use crate::shop::zone::ZoneOffsets;
 use crate::shop_name::row::ShopNames;
@@ -82,12 +84,12 @@ use crate::user::row::{
 };
 use crate::waitlist::pace::Pace;
 use crate::waitlist::row::EntryRemoval;
-use crate::waitlist::row::ReservingEntry;
 use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::{
     EntriesByPool, WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer,
     WaitlistEnded, WaitlistEntry,
 };
+use crate::waitlist::row::{ReservingEntry, ShortHoldEntry};
 use crate::webhook::row::{Webhook, WebhookProgress};
 use crate::wishlist::row::{WishlistByCustomer, WishlistItem};
 
@@ -167,6 +169,8 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<RemindersBySale>(),
     IndexDef::of::<RemindersByCustomer>(),
     IndexDef::of::<UnfinishedReminderLists>(),
+    IndexDef::of::<AwaitedTransfers>(),
+    IndexDef::of::<MailsByOrder>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -310,7 +314,7 @@ rows! {
     RemovedAhead, EntryRemoval, Revenue, SmallImage, Incidents, Connection, Invitations, Acme,
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
-    ReservingEntry, RestorePoint, StaleData, KeyCopy,
+    ReservingEntry, RestorePoint, StaleData, KeyCopy, MailedOrder, ShortHoldEntry, FormerPromises,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -43,7 +43,7 @@ use firstcome_domain::kernel::version::{Level, Versioned};
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::mailing::row::{MailingQuota, Recipient};
 use firstcome_domain::mailing::{Content, Mailing, Stage};
-use firstcome_domain::order::row::OrdersByTicket;
+use firstcome_domain::order::row::{Order, OrdersByTicket};
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
@@ -1024,6 +1024,10 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     write("resealed_with_rows_of_level_6", &|records| {
         let (point, stale, key_copy) = samples::level_6_rows();
         records.rows.extend([record(&point), record(&stale), record(&key_copy)]);
+        let stored = records.rows.iter().find(|it| it.0 == Order::TABLE.0).expect("an order");
+        let order = codec::decode_versioned(&stored.2, "an order").expect("an order");
+        let (mailed, entry, promises) = samples::level_6_order_rows(order);
+        records.rows.extend([record(&mailed), record(&entry), record(&promises)]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {

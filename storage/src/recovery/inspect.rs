@@ -74,6 +74,14 @@ pub struct Finding {
     pub detail: String,
 }
 
+impl Finding {
+    /// Returns whether the stored bytes are at fault. If not, they are intact, and break a rule of the shop.
+    pub fn is_damage(&self) -> bool {
+        // The names of invariants, such as `S13`, begin with a capital.
+        !self.check.starts_with(|first: char| first.is_ascii_uppercase())
+    }
+}
+
 /// Rows of one table, counted and hashed.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 struct TableDigest {

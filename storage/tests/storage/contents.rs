@@ -11,7 +11,9 @@ use firstcome_domain::draw::report::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::BuyerMailsByEnd;
-use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
+use firstcome_domain::effect::row::{
+    CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed, MailsByOrder,
+};
 use firstcome_domain::email_code::issued::{IssuedCodesByEnd, IssuedCodesByMail};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
 use firstcome_domain::id::{
@@ -27,9 +29,10 @@ use firstcome_domain::mailing::row::{MailingsUnderWay, MessagesByTicket};
 use firstcome_domain::order::Status;
 use firstcome_domain::order::row::UnshippedByPool;
 use firstcome_domain::order::row::{
-    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
-    OngoingOrders, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
-    OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, ReopenedOrders, UnpaidOrders,
+    AwaitedTransfers, EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders,
+    LiveOrdersByPool, OngoingOrders, OrdersByCharge, OrdersByConcern, OrdersByCustomer,
+    OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders,
+    ReopenedOrders, UnpaidOrders,
 };
 use firstcome_domain::order_archive::row::{ArchivedByCustomer, ArchivedByTicket};
 use firstcome_domain::product::row::{
@@ -226,6 +229,8 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         RemindersBySale,
         RemindersByCustomer,
         UnfinishedReminderLists,
+        AwaitedTransfers,
+        MailsByOrder,
     )
 }
 

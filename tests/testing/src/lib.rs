@@ -1,6 +1,7 @@
-//! For tests: fixtures, sample commands, rows in memory, and scripts that run against any store of rows.
+//! For tests: fixtures, sample commands, rows in memory, random histories, and scripts that run against any store of rows.
 
 pub mod fixture;
+pub mod history;
 pub mod memory;
 pub mod s3;
 pub mod samples;

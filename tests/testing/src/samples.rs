@@ -20,6 +20,7 @@ use firstcome_domain::draw::report::row::{
     ReportState, Term, TermsChange, Units,
 };
 use firstcome_domain::effect::row::BuyerMails;
+use firstcome_domain::effect::row::MailedOrder;
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::email_code::issued::{IssuedCode, IssuedCodes};
 use firstcome_domain::email_code::row::Sends;
@@ -38,6 +39,8 @@ use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;
+use firstcome_domain::order::statement::{CancellationRequest, Verdict};
+use firstcome_domain::order::{Order, OrderExtra};
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
@@ -56,6 +59,7 @@ use firstcome_domain::revenue::{Revenue, Sums};
 use firstcome_domain::sale::{Admission, AdmissionChanges, Disclosure};
 use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::terms::FormerPromises;
 use firstcome_domain::shop::zone::ZoneOffsets;
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::shop_name::{
@@ -68,6 +72,7 @@ use firstcome_domain::value::{
     CountryCode, Currency, EmailIndex, Language, Millis, Money, Revision, RowStamp, Sealed, Stamp,
 };
 use firstcome_domain::waitlist::row::EntryRemoval;
+use firstcome_domain::waitlist::row::ShortHoldEntry;
 use firstcome_domain::webhook::Delivery;
 
 use crate::fixture;
@@ -1274,27 +1279,36 @@ fn order_desk_actions() -> Vec<Action> {
         Action::DigestSend(DigestSend(digest)),
         Action::OrdersSearch(OrdersSearch { found: vec![ORDER] }),
         Action::ResponseStore(ResponseStore { response: Sealed(vec![7; 40]) }),
-        Action::OrderReserve(OrderReserve(OrderCreate {
-            id: ORDER,
-            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
-            address: Some(ShipTo::Later),
-            expected_total: None,
-            pass: Pass::default(),
-        })),
-        Action::WishlistReserve(WishlistReserve(WishlistOrder {
-            id: ORDER,
-            address: Some(ShipTo::Saved(ADDRESS)),
-            expected_total: None,
-            pass: Pass::default(),
-        })),
-        Action::WaitlistReserve(WaitlistReserve(WaitlistJoin {
-            id: ENTRY,
-            target: PoolId::Sale(SALE),
-            quantity: 2,
-            address: Some(ShipTo::Later),
-            pass: Pass::default(),
-            salt: Some([1; 32]),
-        })),
+        Action::OrderReserve(Reserve::new(
+            OrderCreate {
+                id: ORDER,
+                lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
+                address: Some(ShipTo::Later),
+                expected_total: None,
+                pass: Pass::default(),
+            },
+            false,
+        )),
+        Action::WishlistReserve(Reserve::new(
+            WishlistOrder {
+                id: ORDER,
+                address: Some(ShipTo::Saved(ADDRESS)),
+                expected_total: None,
+                pass: Pass::default(),
+            },
+            false,
+        )),
+        Action::WaitlistReserve(Reserve::new(
+            WaitlistJoin {
+                id: ENTRY,
+                target: PoolId::Sale(SALE),
+                quantity: 2,
+                address: Some(ShipTo::Later),
+                pass: Pass::default(),
+                salt: Some([1; 32]),
+            },
+            false,
+        )),
         Action::OrderCommit(OrderCommit { id: ORDER, expected_total: None }),
     ]
 }
@@ -1328,4 +1342,73 @@ pub fn level_6_actions() -> Vec<Action> {
         }),
         Action::KeyCopyConfirm(KeyCopyConfirm { version }),
     ]
+    .into_iter()
+    .chain(packing_actions())
+    .collect()
+}
+
+/// Returns samples of what feature level 6 added to the commands about orders.
+fn packing_actions() -> Vec<Action> {
+    let (id, address, pass) = (ORDER, Some(ShipTo::Later), Pass::default());
+    let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
+    let order = OrderCreate { id, lines, address: address.clone(), expected_total: None, pass };
+    let wishes = WishlistOrder { id, address: address.clone(), expected_total: None, pass };
+    let join = WaitlistJoin {
+        id: ENTRY,
+        target: PoolId::Sale(SALE),
+        quantity: 2,
+        address,
+        pass,
+        salt: None,
+    };
+    let redirect = OrderAddressSet {
+        id,
+        customer: UserId::new(381),
+        address: ShipTo::Saved(ADDRESS),
+        previous: None,
+    };
+    let update = SettingsUpdate { if_version: 382, settings: Settings::default() };
+    let extra = SettingsExtra { commit_within_ms: Some(383), ..SettingsExtra::default() };
+    let profile = Profile { phone_required: true, ..Profile::default() };
+    vec![
+        Action::OrderReserve(Reserve::new(order, true)),
+        Action::WishlistReserve(Reserve::new(wishes, true)),
+        Action::WaitlistReserve(Reserve::new(join, true)),
+        Action::OrdersPack(OrdersPack { ids: vec![id] }),
+        Action::OrderUnpack(OrderUnpack { id }),
+        Action::CancellationAsk(CancellationAsk { id }),
+        Action::CancellationReject(CancellationReject { id, reason: "It has left.".into() }),
+        Action::OrderDeliverAt(OrderDeliverAt { id, at: Millis::new(384) }),
+        Action::OrderRedirect(OrderRedirect(redirect)),
+        Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }),
+        Action::ShopUpdate(ShopUpdate { if_version: 385, profile }),
+    ]
+}
+
+/// Returns samples of the rows that feature level 6 added for orders. The first is a copy of `order` with
+/// all the fields of that level.
+pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, FormerPromises) {
+    let at = |ms| Some(Millis::new(ms));
+    let verdict =
+        Verdict { at: Millis::new(386), is_accepted: false, reason: Some("It has left.".into()) };
+    order.payment.extra.surplus = Some(1);
+    order.extra = OrderExtra {
+        full_pay_by: at(387),
+        bound: Some(Stamp { revision: Revision::new(388), now: Millis::new(389) }),
+        shipped_at: at(390),
+        delivered_at: at(391),
+        readdressed_at: at(392),
+        packed_at: at(393),
+        unpacked_at: at(394),
+        cancellation: Some(CancellationRequest { at: Millis::new(395), verdict: Some(verdict) }),
+        deposit_moves: 3,
+        deposit_country: Some(Some(country())),
+        ..order.extra
+    };
+    let (returns, delivery_time) = (Some("Within 14 days.".into()), Some("2 days".into()));
+    (
+        MailedOrder { mail: EffectId::new(396), order, is_resent: true },
+        ShortHoldEntry { entry: ENTRY },
+        FormerPromises { until: Revision::new(397), has_terms: true, returns, delivery_time },
+    )
 }

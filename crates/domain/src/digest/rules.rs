@@ -8,6 +8,7 @@ use crate::effect::rules::notify;
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
+use crate::order::unpaid::awaiting_transfer;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
@@ -25,7 +26,9 @@ impl Rule for DigestSend {
         let Self(digest) = *self;
         let is_off = draft.get::<SettingsExtra>(()).is_some_and(|it| it.is_daily_mail_off);
         let is_new = draft.get::<Digest>(()).is_none_or(|last| last.morning < digest.morning);
-        if is_new && !is_off && digest.waiting != Waiting::default() {
+        let has_work = digest.waiting != Waiting::default()
+            || (draft.has(Feature::ShortHolds) && !awaiting_transfer(draft.base(), 1).is_empty());
+        if is_new && !is_off && has_work {
             draft.put(digest);
             for admin in active_admins(draft.base()) {
                 notify(draft, admin, Notice::Digest(digest.morning));

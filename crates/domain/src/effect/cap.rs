@@ -76,6 +76,7 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
         | OrderNotice::AddressWanted
         | OrderNotice::TotalChanged
         | OrderNotice::Reminder
+        | OrderNotice::CancellationRequested
         | OrderNotice::ReturnRequested(_) => true,
         OrderNotice::Withdrawn(position) => {
             let statement = order.extra.withdrawals.get(usize::from(position));
@@ -93,6 +94,7 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
         | OrderNotice::Reinstated
         | OrderNotice::TrackingChanged
         | OrderNotice::ReturnRejected
+        | OrderNotice::CancellationRejected
         | OrderNotice::Exchanged
         | OrderNotice::UnitsRemoved
         | OrderNotice::WithdrawalRejected(_) => false,

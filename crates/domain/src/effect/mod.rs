@@ -7,6 +7,7 @@
 
 pub(crate) mod cap;
 pub mod command;
+pub(crate) mod order_mails;
 pub mod queue;
 mod resend;
 pub mod row;

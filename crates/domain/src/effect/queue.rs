@@ -13,6 +13,9 @@ const ACCOUNT_CODES: [&str; 5] =
 const SERVER_CODES: [&str; 5] =
     ["smtp_unreachable", "smtp_timeout", "smtp_broken", "smtp_busy", "disk"];
 
+/// The code of a mail that is not tried yet, because an earlier mail about its order has not left.
+pub const BEHIND: &str = "behind_earlier_mail";
+
 /// How urgently a mail must be sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::queue::{MailBlocker, MailByPriority, Priority};
+use super::queue::{BEHIND, MailBlocker, MailByPriority, Priority};
 use crate::connection::row::Service;
 use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 use crate::kernel::version::Versioned;
-use crate::mailing::row::MailingMail;
-use crate::order::row::Status;
+use crate::mailing::row::{About, MailingMail};
+use crate::order::row::{Order, Status};
 use crate::payment::row::{Call, CallKind, Provider};
 
 /// What is to be done.
@@ -190,8 +190,13 @@ pub enum OrderNotice {
     PaidLate,
     /// A transfer arrived or was reversed, and the order is still unpaid. From level 5 on.
     BalanceChanged,
-    /// A transfer was reversed, so less is owed back than they were told. From level 5 on.
+    /// A transfer was reversed or corrected, so what they were told about the money has changed. From
+    /// level 5 on.
     TransferReversed,
+    /// Their request to cancel it has reached staff. From level 6 on.
+    CancellationRequested,
+    /// Staff rejected that request. From level 6 on.
+    CancellationRejected,
 }
 
 /// One effect row.
@@ -225,6 +230,8 @@ indexes! {
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
     /// Calls to payment providers, by [`PaymentCall::queue`] and the instant of the next attempt.
     CallsByQueue(1101, "calls_by_queue", IndexKind::Live): ((u8, u8), Millis, EffectId);
+    /// Unsent mails about an order, in the order in which they were queued.
+    MailsByOrder(1137, "mails_by_order", IndexKind::Live): (OrderId, Revision, EffectId);
 }
 
 impl Effect {
@@ -255,6 +262,26 @@ impl Effect {
         }
     }
 
+    /// Returns the order that this mail is about, if any.
+    pub const fn order(&self) -> Option<OrderId> {
+        match self.work {
+            Work::Mail(Mail::Notice {
+                notice:
+                    Notice::Promoted { order }
+                    | Notice::Order { order, .. }
+                    | Notice::OrderChanged { order, .. }
+                    | Notice::Mailing(MailingMail { about: About::Order(order), .. }),
+                ..
+            }) => Some(order),
+            Work::Mail(_) | Work::Payment(_) => None,
+        }
+    }
+
+    /// Returns whether this mail waits until an earlier mail about its order has left.
+    pub fn is_behind(&self) -> bool {
+        self.last_code.as_deref() == Some(BEHIND)
+    }
+
     /// Returns the problem with the mail relay's account or server that made the last attempt fail.
     /// Returns `None` if no attempt failed, or the cause concerned only this mail.
     pub fn hold(&self) -> Option<MailBlocker> {
@@ -276,9 +303,12 @@ impl Row for Effect {
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<EffectsByTicket>((self.row.created.revision, self.id));
-        if let Some(priority) = self.priority().filter(|_| !self.failed) {
+        if let Some(priority) = self.priority().filter(|_| !self.failed && !self.is_behind()) {
             let is_held = self.hold().is_some();
             rows.add::<MailByPriority>((priority.number(), is_held, self.next_at, self.id));
+        }
+        if let Some(order) = self.order().filter(|_| !self.failed) {
+            rows.add::<MailsByOrder>((order, self.row.created.revision, self.id));
         }
         if self.failed {
             rows.add::<EffectsFailed>((self.next_at, self.id));
@@ -289,6 +319,29 @@ impl Row for Effect {
             let queue = PaymentCall::queue(call.provider, call.call.kind());
             rows.add::<CallsByQueue>((queue, self.next_at, self.id));
         }
+    }
+}
+
+/// An order as it was when a mail about it was queued. It lives as long as that mail. From level 6 on.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailedOrder {
+    /// The mail.
+    pub mail: EffectId,
+    /// The order, without its payment method and its bank references.
+    pub order: Order,
+    /// The mail had failed, and staff queued it again, so later mails may have gone out before it.
+    pub is_resent: bool,
+}
+
+impl Versioned for MailedOrder {}
+
+impl Row for MailedOrder {
+    const TABLE: TableId = TableId(148);
+    const NAME: &'static str = "mailed_orders";
+    type Key = EffectId;
+
+    fn key(&self) -> EffectId {
+        self.mail
     }
 }
 

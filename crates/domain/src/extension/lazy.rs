@@ -37,7 +37,10 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
     for extension in extensions {
         let order = longer.as_ref().unwrap_or(order);
         if let Some(end) = extension.end_of(order) {
-            longer = Some(until(order, end, Some(extension.stamp.revision)));
+            let mut order = until(order, end, Some(extension.stamp.revision));
+            // A short hold goes on, and the deadline after it moves too.
+            order.extra.full_pay_by = order.extra.full_pay_by.map(|at| extension.applied_to(at));
+            longer = Some(order);
         }
     }
     longer

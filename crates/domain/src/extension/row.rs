@@ -44,12 +44,16 @@ impl Extension {
         if !gets_it || !self.sale.is_none_or(is_of) {
             return None;
         }
+        Some(self.applied_to(pay_by)).filter(|end| pay_by < *end)
+    }
+
+    /// Returns a deadline as this extension leaves it, which is never earlier.
+    pub(crate) fn applied_to(&self, deadline: Millis) -> Millis {
         let end = match self.more {
             ExtensionLength::Until(end) => end,
-            ExtensionLength::Add(ms) => pay_by.plus(ms),
+            ExtensionLength::Add(ms) => deadline.plus(ms),
         };
-        let end = end.min(self.latest);
-        (pay_by < end).then_some(end)
+        end.min(self.latest).max(deadline)
     }
 }
 

@@ -81,7 +81,7 @@ fn extend_order(
     id: OrderId,
     more: ExtensionLength,
 ) -> Result<Done, Refusal> {
-    let order = load(draft, id)?;
+    let mut order = load(draft, id)?;
     let Some(pay_by) = order.pay_by.filter(|_| order.status == Status::PaymentPending) else {
         return Err(Refusal::WrongStatus { status: order.status });
     };
@@ -91,6 +91,8 @@ fn extend_order(
     };
     let fits = pay_by < end && end <= draft.now().plus(longest_ms(draft));
     field::require(fits, pointer(more), "out_of_range")?;
+    // An extension also ends a short hold, so the order gets at least its full time to pay.
+    let end = order.extra.full_pay_by.take().map_or(end, |full| full.max(end));
     lazy::store(draft, lazy::until(&order, end, order.extended));
     notify_of_change(draft, &order, OrderNotice::Extended);
     Ok(done(load(draft, id)?))

@@ -62,6 +62,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.label_outdated",
     "order.total_changed",
     "order.delivery_reported",
+    "order.cancellation_requested",
+    "order.cancellation_rejected",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -315,8 +317,12 @@ pub enum OrderEvent {
     LabelOutdated,
     /// Its total is now this many minor units. From level 5 on.
     TotalChanged(i64),
-    /// Its arrival was reported while a return is requested. From level 5 on.
+    /// Its arrival was reported, and its status stays as it is. From level 5 on.
     DeliveryReported,
+    /// The customer asked staff to cancel it while it is being packed. From level 6 on.
+    CancellationRequested,
+    /// Staff rejected that request. From level 6 on.
+    CancellationRejected,
 }
 
 /// What happened to a user.
@@ -452,6 +458,8 @@ impl Event {
                 OrderEvent::LabelOutdated => "order.label_outdated",
                 OrderEvent::TotalChanged(_) => "order.total_changed",
                 OrderEvent::DeliveryReported => "order.delivery_reported",
+                OrderEvent::CancellationRequested => "order.cancellation_requested",
+                OrderEvent::CancellationRejected => "order.cancellation_rejected",
             },
             Self::CarriedOver { .. } => "payment.carried_over",
             Self::Payment { what, .. } | Self::Refund { what, .. } => match what {

@@ -190,6 +190,25 @@ features! {
     Reopening,
     /// The cluster records that a copy of the master key was checked.
     KeyCopy,
+    /// A reservation can be a short hold, and blocking a buyer ends their reservations.
+    ShortHolds,
+    /// An order can be marked as being packed. Its buyer can then only request a cancellation.
+    Packing,
+    /// An order keeps when it became binding, and when it was shipped, delivered and readdressed. A
+    /// delivery can be dated back, and an undeliverable parcel can get a new address.
+    OrderTimes,
+    /// A mail about an order keeps a copy of it, and waits for the earlier mails about that order.
+    /// Replaced legal texts are kept.
+    MailFacts,
+    /// No transfer is recorded for a free order, `settlements` has the events of release 0.4.0, and a
+    /// refund can stand for its surplus. Changes of country move a deposit only a few times.
+    CheckedTransfers,
+    /// Erasing a customer removes the references of their bank transfers.
+    ErasedReferences,
+    /// A sale with variants publishes the sum of their stock.
+    WholeSaleStock,
+    /// The profile can require a phone number in addresses.
+    RequiredPhone,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

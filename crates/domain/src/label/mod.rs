@@ -1,10 +1,13 @@
-//! Tracks which orders may already have a shipping label.
+//! Tracks which orders are being packed, and may already have a shipping label.
 //!
 //! Once staff have exported addresses for a courier, parcels can leave before the shop hears of it.
 //! So each such export is remembered by its filters and its time, and every order that was paid by
-//! then and matches them may have a label. No order is written for that.
+//! then and matches them may have a label. No order is written for that. Printing a
+//! packing slip marks the order itself.
 
+pub(crate) mod packing;
 pub mod row;
 pub(crate) mod rules;
 
+pub use packing::packed_at;
 pub use row::{LabelScope, Labels};

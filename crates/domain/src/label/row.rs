@@ -58,13 +58,14 @@ pub struct Labels(pub Vec<(Millis, LabelScope)>);
 
 impl Labels {
     /// Returns when the address of an order's parcel was last exported since the order became
-    /// `Paid`. Returns `None` if it was not, if the order has another status now, or if this shop
+    /// `Paid`, and since staff last unpacked it. Returns `None` if it was not, if the order has another status now, or if this shop
     /// sends no parcel for it.
     pub fn exported_at(&self, order: &Order) -> Option<Millis> {
         if order.status != Status::Paid || !order.has_parcel_here() {
             return None;
         }
-        let mut since = self.0.iter().rev().take_while(|(at, _)| order.entered_at <= *at);
+        let counts = |at: Millis| order.entered_at <= at && order.extra.unpacked_at < Some(at);
+        let mut since = self.0.iter().rev().take_while(|(at, _)| counts(*at));
         since.find(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
     }
 

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use super::packing::packed_at;
 use super::row::{LabelScope, Labels};
 use crate::draft::Draft;
 use crate::journal::event::{Event, OrderEvent};
+use crate::kernel::feature::Feature;
 use crate::order::row::{Order, Status};
 
 /// Records that staff have just exported the addresses of the orders in `scope` for shipping
@@ -16,10 +18,26 @@ pub(crate) fn record(draft: &mut Draft<'_>, scope: &LabelScope) {
 }
 
 /// Checks whether an order is paid but not yet shipped, and may already have a shipping label
-/// because its address was exported.
+/// because its address was exported or its slip was printed.
 fn may_have_label(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.status == Status::Paid
-        && draft.get::<Labels>(()).is_some_and(|labels| labels.exported_at(order).is_some())
+        && (draft.get::<Labels>(()).is_some_and(|labels| labels.exported_at(order).is_some())
+            || is_packed(draft, order))
+}
+
+/// Checks whether the order is being packed.
+pub(crate) fn is_packed(draft: &Draft<'_>, order: &Order) -> bool {
+    packed_at(&draft.after(), order).is_some()
+}
+
+/// Checks whether a buyer's withdrawal from `units` (one count per line) must wait for staff, because
+/// the parcel may have left. Below feature level 6, only an export of those units has that effect.
+pub(crate) fn protects(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> bool {
+    if draft.has(Feature::Packing) {
+        is_packed(draft, order)
+    } else {
+        concerns(draft, order, units)
+    }
 }
 
 /// Checks whether any of `units` (one count per line) are in a parcel that may already have a
@@ -29,8 +47,8 @@ pub(crate) fn concerns(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> b
         && may_have_label(draft, order)
 }
 
-/// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if its
-/// address was exported and the label is not marked yet. Call this before changing the address or
+/// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if it
+/// may have one that is not marked yet. Call this before changing the address or
 /// the contents of the parcel. The caller must write the order.
 pub(crate) fn outdate(draft: &mut Draft<'_>, order: &mut Order) {
     if !order.extra.is_label_outdated && may_have_label(draft, order) {

@@ -74,7 +74,9 @@ impl Rule for OrderAddressSet {
             return Err(Refusal::PaymentInProgress);
         }
         label::outdate(draft, &mut order);
-        order.address = Some(new.sealed);
+        if order.address.replace(new.sealed).is_some() && draft.has(Feature::OrderTimes) {
+            order.extra.readdressed_at = Some(draft.now());
+        }
         order.payment.extra.external.iter_mut().for_each(|it| it.close());
         if has_links && draft.has(Feature::ComparedStates) {
             mismatch::after_new_address(&mut order);
@@ -146,7 +148,9 @@ fn follow_fee(
         order.lines.iter_mut().for_each(|line| line.follow_shipping_tax(rate));
         order.extra.shipping.tax_basis_points = fee.tax_basis_points;
         order.extra.is_fee_split = fee.amount > 0;
-        order.extra.tax_country = tax_country(draft, Some(new));
+        let country = tax_country(draft, Some(new));
+        deposit::note_new_country(draft, order, country);
+        order.extra.tax_country = country;
     }
     if total == order.total {
         return Ok(());

@@ -103,6 +103,51 @@ pub struct OrderDeliver {
     pub id: OrderId,
 }
 
+/// An [`OrderDeliver`] that says when the parcel arrived.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderDeliverAt {
+    /// Which order.
+    pub id: OrderId,
+    /// When it arrived.
+    pub at: Millis,
+}
+
+/// `POST /v1/admin/order-packings`: marks orders as being packed.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrdersPack {
+    /// Which orders.
+    pub ids: Vec<OrderId>,
+}
+
+impl OrdersPack {
+    /// The most orders in one command.
+    pub const MAX: usize = 100;
+}
+
+/// `POST /v1/admin/orders/{id}/unpackings`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderUnpack {
+    /// Which order.
+    pub id: OrderId,
+}
+
+/// `POST /v1/orders/{id}/cancellation-requests`: cancels an order, or asks staff to do so if it is
+/// being packed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CancellationAsk {
+    /// Which order.
+    pub id: OrderId,
+}
+
+/// `POST /v1/admin/orders/{id}/cancellation-rejections`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CancellationReject {
+    /// Which order.
+    pub id: OrderId,
+    /// What the customer is told, 1..=200 characters.
+    pub reason: String,
+}
+
 /// `POST /v1/admin/orders/{id}/refunds`: refunds money, with or without units. Without `amount` and
 /// `lines`, it refunds all that is left. `amount`, `lines` and `reason` need level 2.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -139,6 +184,10 @@ pub struct OrderAddressSet {
     /// store it in plain text.
     pub previous: Option<(Sealed, CountryCode)>,
 }
+
+/// `POST /v1/admin/orders/{id}/redirections`: a new address for a shipped parcel that could not be delivered.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderRedirect(pub OrderAddressSet);
 
 /// `POST /v1/admin/orders/{id}/reinstatements`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -301,6 +350,12 @@ pub struct OrderExchange {
     pub quantity: u32,
 }
 
+impl Versioned for CancellationAsk {}
+impl Versioned for CancellationReject {}
+impl Versioned for OrderDeliverAt {}
+impl Versioned for OrderRedirect {}
+impl Versioned for OrderUnpack {}
+impl Versioned for OrdersPack {}
 impl Versioned for OrderCancelWithRestock {}
 impl Versioned for OrderReturnLines {}
 impl Versioned for OrderExchange {}

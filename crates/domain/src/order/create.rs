@@ -6,6 +6,7 @@ use super::command::{OrderCreate, OrderCreateFor, RequestedLine, ShipTo};
 use super::destination::{Destination, require_fits, tax_country};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, LineExtra, Order, ShippingFee, Source};
+use super::short_hold::Start;
 use super::unpaid;
 use crate::access_code::uses;
 use crate::draft::Draft;
@@ -114,19 +115,18 @@ impl ResolvedLine {
 /// Places an unpaid order that holds units for the customer, or returns the refusal of the first
 /// check that fails.
 fn create(draft: &mut Draft<'_>, customer: UserId, command: &OrderCreate) -> Result<Done, Refusal> {
-    create_at(draft, customer, command, Source::Direct, None, false)
+    create_at(draft, customer, command, Source::Direct, None, Start::Binding)
 }
 
 /// Validates and places an order that holds units for the customer. `draw_place` is the place in
-/// the draw that won the order, if any. With `is_reservation`, the order does not bind the buyer
-/// until they commit to it.
+/// the draw that won the order, if any.
 pub(crate) fn create_at(
     draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
     source: Source,
     draw_place: Option<u32>,
-    is_reservation: bool,
+    start: Start,
 ) -> Result<Done, Refusal> {
     let (wanted, address) = resolve_lines(draft, customer, command)?;
     announce(draft, command);
@@ -165,7 +165,7 @@ pub(crate) fn create_at(
         tax_country,
         source,
         reinstates: None,
-        is_reservation,
+        start,
     };
     Ok(Done::Order(place(draft, placement)))
 }

@@ -1,14 +1,9 @@
-//! Fulfillment: cancelling, shipping, delivering and confirming an order.
+//! Fulfillment: shipping, delivering and confirming an order.
 
-use super::command::{OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderDeliver, OrderShip};
-use super::late_delivery;
-use super::lifecycle::{
-    amend, done, load, load_own, reachable, release_units, require_status, stay_ms, transition,
-};
-use super::period;
-use super::refund::require_within_limit;
-use super::row::{EndReason, Order, Status};
-use super::unpaid_end;
+use super::command::{OrderConfirm, OrderDeliver, OrderDeliverAt, OrderShip};
+use super::lifecycle::{amend, done, load, load_own, require_status, stay_ms, transition};
+use super::row::{Order, Status};
+use super::{backdating, late_delivery, period};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
@@ -16,81 +11,11 @@ use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
-use crate::kernel::id::OrderId;
-use crate::kernel::value::{CARRIER_CHARS_MAX, TRACKING_CHARS_MAX};
+use crate::kernel::value::{CARRIER_CHARS_MAX, Millis, TRACKING_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
-use crate::payment::facts::RefundReason;
-use crate::payment::link::Ending;
-use crate::payment::refunds::refundable;
-use crate::payment::row::PaymentStatus;
-use crate::payment::state;
-use crate::permission::{Needs, may, user};
+use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::stock::row::Reason;
-
-/// Cancels an order that is unpaid or not yet shipped, and refunds what is left of its payment.
-impl Rule for OrderCancel {
-    fn needs(&self) -> Needs {
-        Needs::OwnerOr(Permission::OrdersAct)
-    }
-
-    fn touches(&self) -> Vec<Touch> {
-        vec![Touch::Order(self.id)]
-    }
-
-    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        cancel(draft, actor, self.id, true)
-    }
-}
-
-impl Rule for OrderCancelWithRestock {
-    const SINCE: Level = Feature::ExactRefunds.level();
-
-    fn needs(&self) -> Needs {
-        Needs::Staff(Permission::OrdersAct)
-    }
-
-    fn touches(&self) -> Vec<Touch> {
-        vec![Touch::Order(self.id)]
-    }
-
-    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        cancel(draft, actor, self.id, self.restock)
-    }
-}
-
-fn cancel(
-    draft: &mut Draft<'_>,
-    actor: Actor,
-    id: OrderId,
-    restock: bool,
-) -> Result<Done, Refusal> {
-    let (mut order, is_own) = reachable(draft, actor, id)?;
-    let status = order.status;
-    let is_bound = status == Status::Paid
-        && !may(actor, Permission::OrdersAct)
-        && !order.has_right_to_cancel(draft.now())
-        && draft.has(Feature::CancellationTerms);
-    if is_bound || !order.is_unshipped() {
-        return Err(Refusal::NotCancelable { status });
-    }
-    if status == Status::PaymentPending && order.payment.status == PaymentStatus::Confirming {
-        return Err(Refusal::PaymentInProgress);
-    }
-    if !is_own {
-        require_within_limit(draft, actor, &order, refundable(&order))?;
-    }
-    if status == Status::PaymentPending {
-        let ending =
-            if is_own { Ending::ByCustomer { restock } } else { Ending::ByStaff { restock } };
-        return Ok(done(unpaid_end::begin(draft, order, ending)));
-    }
-    order.reason = Some(if is_own { EndReason::ByCustomer } else { EndReason::ByStaff });
-    release_units(draft, &mut order, if restock { Reason::Cancel } else { Reason::ReturnScrap });
-    state::refund(draft, &mut order, RefundReason::Canceled, None);
-    Ok(done(transition(draft, order, Status::Canceled)))
-}
 
 /// Records that the parcel left, or corrects what was recorded. Level 1 can only add a tracking number
 /// that is missing.
@@ -151,21 +76,44 @@ impl Rule for OrderDeliver {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let order = load(draft, self.id)?;
-        if late_delivery::is_possible(draft, &order) {
-            return Ok(done(late_delivery::report(draft, order)));
-        }
-        let is_handover = order.status == Status::Paid
-            && !order.needs_shipping()
-            && draft.level() >= Level::SECOND;
-        if !is_handover {
-            require_status(&order, Status::Shipping)?;
-        } else if let Some(review) = order.payment.extra.review {
-            return Err(Refusal::PaymentUnderReview { review });
-        } else if order.has_open_withdrawal() {
-            return Err(Refusal::WithdrawalOpen);
-        }
-        Ok(done(transition(draft, order, Status::Delivered)))
+        deliver(draft, order, draft.now())
     }
+}
+
+impl Rule for OrderDeliverAt {
+    const SINCE: Level = Feature::OrderTimes.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        let order = load(draft, self.id)?;
+        let at = backdating::within_life(draft, &order, "/delivered_at", self.at)?;
+        deliver(draft, order, at)
+    }
+}
+
+/// Records that an order arrived or was handed over at `at`, from which its periods then count.
+fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, Refusal> {
+    if late_delivery::is_possible(draft, &order) {
+        return Ok(done(late_delivery::report(draft, order, at)));
+    }
+    let is_handover =
+        order.status == Status::Paid && !order.needs_shipping() && draft.level() >= Level::SECOND;
+    if !is_handover {
+        require_status(&order, Status::Shipping)?;
+    } else if let Some(review) = order.payment.extra.review {
+        return Err(Refusal::PaymentUnderReview { review });
+    } else if order.has_open_withdrawal() {
+        return Err(Refusal::WithdrawalOpen);
+    }
+    order.extra.delivered_at = draft.has(Feature::OrderTimes).then_some(at);
+    Ok(done(transition(draft, order, Status::Delivered)))
 }
 
 /// The buyer keeps the goods, and can no longer return them. Where they may withdraw, it only reports
@@ -182,6 +130,9 @@ impl Rule for OrderConfirm {
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let mut order = load_own(draft, user(actor)?, self.id)?;
         require_status(&order, Status::Delivered)?;
+        if order.delivered_at().is_none() && draft.has(Feature::OrderTimes) {
+            order.extra.delivered_at = Some(draft.now());
+        }
         if period::is_offered(draft, &order) {
             order.extra.is_assumed = false;
             return Ok(done(draft.put(order)));
@@ -217,6 +168,7 @@ fn correct_shipment(
         if order.extra.is_assumed {
             // This is the first actual report of the shipment, so the delivery timer starts here.
             order.extra.is_assumed = false;
+            order.extra.shipped_at = draft.has(Feature::OrderTimes).then(|| draft.now());
             order.due_at = stay_ms(draft, &order).map(|span_ms| draft.now().plus(span_ms));
         }
         if order.needs_shipping() {

@@ -1,11 +1,12 @@
 //! A delivery that is reported after a timer has assumed it, or after the buyer has asked for a return.
 //!
-//! The periods for returning and withdrawing then count from the report, and none gets shorter. An order
-//! that a second timer has confirmed in the meantime is opened again, because its buyer's period has only
-//! just begun.
+//! The periods for returning and withdrawing then count from the reported arrival, and none gets shorter.
+//! An order that a second timer has confirmed in the meantime is opened again, if its new period is still
+//! running.
 
 use std::sync::Arc;
 
+use super::delivery::{Delivery, Evidence};
 use super::lifecycle::{amend, stay_ms};
 use super::period;
 use super::row::{BeforeReturn, Order, Status};
@@ -13,17 +14,18 @@ use crate::draft::Draft;
 use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent};
 use crate::kernel::feature::Feature;
+use crate::kernel::value::Millis;
 use crate::user::row::{User, UserStatus};
 
 /// Checks whether a delivery can still be reported: the order has moved on from `Shipping` without
 /// a report of its arrival, it has units left, and its customer was not erased. Always false
 /// without `Feature::LateDeliveries`.
 pub(super) fn is_possible(draft: &mut Draft<'_>, order: &Order) -> bool {
-    let before_return = order.extra.before_return.map(|it| (it.status, it.is_assumed));
-    let stage = before_return.unwrap_or((order.status, order.extra.is_assumed));
-    let is_unreported = stage == (Status::Delivered, true)
-        || matches!(before_return, Some((Status::Shipping, _)))
-        || (stage.0 == Status::Confirmed && order.extra.is_confirmed_unreported);
+    let is_unreported = match order.delivery() {
+        Delivery::Arrived(evidence) => evidence == Evidence::Assumed,
+        Delivery::Underway(_) => order.status == Status::ReturnRequested,
+        Delivery::NotSent => false,
+    };
     // An order whose units were all refunded has nothing to return, and an erased customer must
     // have no open order.
     is_unreported
@@ -32,24 +34,32 @@ pub(super) fn is_possible(draft: &mut Draft<'_>, order: &Order) -> bool {
         && draft.get::<User>(order.customer).is_none_or(|it| it.status != UserStatus::Erased)
 }
 
-/// Records that the order has arrived now, restarts its return and withdrawal periods without
-/// shortening them, publishes an event, and mails the buyer. Reopens an order that a timer had
-/// confirmed. An order with an open return request keeps its status, and its buyer gets no delivery
-/// mail.
-pub(super) fn report(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
+/// Records that the order arrived at `at`, restarts its return and withdrawal periods from then
+/// without shortening them, and publishes an event. Reopens an order that a timer had confirmed, unless
+/// its new period is over too. The buyer is mailed if the order is now `Delivered`.
+pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc<Order> {
+    if draft.has(Feature::OrderTimes) {
+        (order.extra.shipped_at, order.extra.delivered_at) = (order.shipped_at(), Some(at));
+    }
     order.extra.is_confirmed_unreported = false;
-    let mut arrived = Order { status: Status::Delivered, entered_at: draft.now(), ..order.clone() };
+    let mut arrived = Order { status: Status::Delivered, entered_at: at, ..order.clone() };
     arrived.extra.is_assumed = false;
-    arrived.due_at = stay_ms(draft, &arrived).map(|span_ms| draft.now().plus(span_ms));
+    arrived.due_at = stay_ms(draft, &arrived).map(|span_ms| at.plus(span_ms));
     period::apply(draft, &mut arrived);
-    // The shop may have shortened its return window since the timer ran.
-    let promised = order
-        .extra
-        .before_return
-        .map_or(order.due_at, |it| it.due_at.filter(|_| it.status != Status::Shipping));
+    // The timer may have assumed a later arrival, or the shop may have shortened its window since.
+    let stage = order.stage();
+    let promised = stage.due_at.filter(|_| stage.status != Status::Shipping);
     if arrived.due_at < promised {
         arrived.due_at = promised;
         period::apply(draft, &mut arrived);
+    }
+    if order.status == Status::Confirmed && arrived.due_at.is_some_and(|end| end <= draft.now()) {
+        if let Some(period) = &mut arrived.extra.withdrawal_period {
+            let promised = order.extra.withdrawal_period.map(|it| it.ends_at);
+            period.ends_at = period.ends_at.max(promised.unwrap_or(period.ends_at));
+        }
+        order.extra.withdrawal_period = arrived.extra.withdrawal_period;
+        return amend(draft, order, OrderEvent::DeliveryReported);
     }
     let Order { id, status, entered_at, due_at, .. } = arrived;
     if order.status == Status::ReturnRequested {

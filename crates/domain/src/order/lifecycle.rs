@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::period;
 use super::row::{EndReason, Line, Order, Status};
+use super::statement::Verdict;
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::report::{PlaceStatus, places};
@@ -74,13 +75,23 @@ pub(crate) fn cancel_as_unpaid(draft: &mut Draft<'_>, mut order: Order) -> Arc<O
 }
 
 /// Marks an unpaid order as paid, and turns its held units into sold units.
-pub(crate) fn pay(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
+pub(crate) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
+    note_binding(draft, &mut order);
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
         change_usage(draft, &order, line, 0);
         places::settle(draft, line, PlaceStatus::Paid);
     }
     transition(draft, order, Status::Paid)
+}
+
+/// Records that this log entry makes the order binding, if its stored row is still a mere
+/// reservation. The caller writes the order.
+pub(crate) fn note_binding(draft: &mut Draft<'_>, order: &mut Order) {
+    let was_reserved = draft.get::<Order>(order.id).is_some_and(|it| it.is_uncommitted());
+    if was_reserved && draft.has(Feature::OrderTimes) {
+        order.extra.bound = Some(draft.stamp());
+    }
 }
 
 /// Marks an order with a total of 0 as paid, once its buyer has committed and given any required
@@ -165,6 +176,16 @@ pub(super) fn enter(
     to: Status,
     is_assumed: bool,
 ) -> Arc<Order> {
+    if draft.has(Feature::OrderTimes) {
+        let reported = |status| (to == status && !is_assumed).then(|| draft.now());
+        order.extra.shipped_at = order.shipped_at().or_else(|| reported(Status::Shipping));
+        order.extra.delivered_at = order.delivered_at().or_else(|| reported(Status::Delivered));
+    }
+    order.extra.full_pay_by = None;
+    if let Some(request) = &mut order.extra.cancellation {
+        let is_accepted = to == Status::Canceled;
+        request.verdict.get_or_insert(Verdict { at: draft.now(), is_accepted, reason: None });
+    }
     if draft.level() >= Level::SECOND {
         order.extra.paid_at = order.paid_at();
         order.extra.is_assumed = is_assumed;
@@ -191,10 +212,16 @@ pub(super) fn enter(
     if to.is_terminal() && !to.is_sold() && draft.has(Feature::ComparedStates) {
         mismatch::after_end(&mut order);
     }
-    order.entered_at = draft.now();
-    let start = seeded::timer_start(draft.now(), &order);
+    // A delivery may have been reported for an earlier time, from which its periods count.
+    let arrived_at = order.extra.delivered_at.filter(|_| to == Status::Delivered);
+    order.entered_at = arrived_at.unwrap_or(draft.now());
+    let start = seeded::timer_start(order.entered_at, &order);
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));
     period::apply(draft, &mut order);
+    if arrived_at.is_some() {
+        // If those periods are over, the next log entry confirms the order.
+        order.due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
+    }
     seeded::keep_timer(&mut order);
     let order = draft.put(order);
     draft.publish(Event::OrderStatus {

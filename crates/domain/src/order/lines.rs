@@ -15,9 +15,11 @@ impl Order {
     /// Checks whether the order was fulfilled without a parcel, as with a pickup. Below feature
     /// level 4, this is only known for an order that never had anything to ship.
     pub fn is_handed_over(&self) -> bool {
-        let never_ships = || match self.extra.position {
-            Some(_) => self.lines.iter().all(|line| line.extra.no_shipping),
-            None => self.address.is_none(),
+        let never_ships = || {
+            if self.is_from_level_1() {
+                return self.address.is_none();
+            }
+            self.lines.iter().all(|line| line.extra.no_shipping)
         };
         self.status.is_sold()
             && !self.is_unshipped()

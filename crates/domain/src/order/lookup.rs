@@ -1,13 +1,18 @@
 //! Finds an order by its number.
 
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
 use super::number::OrderNumber;
 use super::row::{Order, OrdersByTicket};
-use crate::kernel::id::OrderId;
+use crate::kernel::id::{ALPHABET, OrderId};
 use crate::order_archive::row::ArchivedByTicket;
 use crate::view::{RowSource, View as _};
 
 /// More than the orders that one log entry makes.
 const PER_TICKET_MAX: usize = 256;
+/// The lengths of a text that can be a mistyped order number.
+const TYPED_CHARS: RangeInclusive<usize> = 5..=16;
 
 impl OrderNumber {
     /// Returns the id of the order with this number, archived or not, or `None` if there is none.
@@ -20,5 +25,29 @@ impl OrderNumber {
             let (first, last) = ((ticket, position, first), (ticket, position, last));
             view.scan::<ArchivedByTicket>(first, last, 1).pop().map(|(.., id)| id)
         })
+    }
+
+    /// Returns the orders, archived or not, whose number is one typing error away from `typed`: a
+    /// character is wrong, missing or too many, or two adjacent ones are swapped.
+    pub fn find_near(view: &dyn RowSource, typed: &str) -> Vec<OrderId> {
+        let typed: Vec<char> = typed.trim_start_matches('#').to_uppercase().chars().collect();
+        if !TYPED_CHARS.contains(&typed.len()) {
+            return Vec::new();
+        }
+        let mut texts = Vec::new();
+        for at in 0..=typed.len() {
+            let (head, tail) = typed.split_at(at);
+            let rest = tail.get(1..).unwrap_or_default();
+            texts.push([head, rest].concat());
+            if let [one, other, rest @ ..] = tail {
+                texts.push([head, &[*other, *one], rest].concat());
+            }
+            for symbol in ALPHABET.iter().chain(b"-").copied().map(char::from) {
+                texts.extend([tail, rest].map(|after| [head, &[symbol], after].concat()));
+            }
+        }
+        let numbers =
+            texts.iter().filter_map(|it| it.iter().collect::<String>().parse::<Self>().ok());
+        numbers.filter_map(|it| it.find(view)).collect::<BTreeSet<_>>().into_iter().collect()
     }
 }

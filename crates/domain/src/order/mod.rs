@@ -5,36 +5,47 @@
 //! the same log entry.
 
 mod acknowledge;
+pub mod actions;
 pub(crate) mod address;
+mod backdating;
+mod cancellation;
 pub mod command;
 pub(crate) mod create;
+pub(crate) mod customer;
+pub mod delivery;
 pub(crate) mod destination;
 mod exchange;
 pub(crate) mod fulfillment;
 mod late_delivery;
+mod level1;
 pub(crate) mod lifecycle;
 mod lines;
 mod lookup;
 pub(crate) mod mailing_steps;
 pub mod number;
+mod packing;
 mod period;
 mod place;
 pub(crate) mod precondition;
 pub mod price;
+mod redirect;
 pub(crate) mod refund;
 pub(crate) mod reinstate;
 pub mod reservation;
 pub(crate) mod returns;
 pub mod row;
+pub mod short_hold;
+mod staff_refund;
 pub mod statement;
 mod take_back;
 pub mod tax;
 pub(crate) mod timer;
-pub(crate) mod unpaid;
+pub mod unpaid;
 pub(crate) mod unpaid_end;
 mod withdrawal;
 mod withdrawal_channels;
 
+pub use delivery::{Delivery, Evidence};
 pub use number::OrderNumber;
 pub use row::{Concern, EndReason, Line, LineExtra, Order, OrderExtra, Source, Status};
 

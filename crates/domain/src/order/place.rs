@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::lifecycle::pay_if_free;
 use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
+use super::short_hold::Start;
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::report::places;
@@ -47,27 +48,22 @@ pub(super) struct Placement {
     pub(super) tax_country: Option<CountryCode>,
     pub(super) source: Source,
     pub(super) reinstates: Option<OrderId>,
-    pub(super) is_reservation: bool,
+    pub(super) start: Start,
 }
 
 /// Writes a validated order and holds its units, which must be available. Takes a use of its access
 /// code, and removes the matching wishlist items and waitlist entries. A free order may be paid at
 /// once, and if the shop takes bank transfers, the buyer may be mailed instructions.
 pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
-    let Placement {
-        id,
-        customer,
-        lines,
-        terms,
-        address,
-        tax_country,
-        source,
-        reinstates,
-        is_reservation,
-    } = placement;
+    let Placement { id, customer, lines, terms, address, tax_country, source, reinstates, start } =
+        placement;
     let Terms { total, shipping, currency, pay_within_ms, access_code } = terms;
     uses::count(draft, access_code, 1);
-    let pay_by = draft.now().plus(pay_within_ms);
+    let is_reservation = start != Start::Binding;
+    let hold_ms =
+        if let Start::ShortHold(ms) = start { ms.min(pay_within_ms) } else { pay_within_ms };
+    let pay_by = draft.now().plus(hold_ms);
+    let full_pay_by = (hold_ms < pay_within_ms).then(|| draft.now().plus(pay_within_ms));
     for line in &lines {
         hold(draft, id, customer, line);
         if source != Source::Waitlist {
@@ -123,6 +119,7 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
             tax_country,
             is_transfer_asked,
             is_reservation,
+            full_pay_by,
             offers_withdrawal: shop.is_some_and(|it| it.profile.withdrawal),
             ..OrderExtra::default()
         },

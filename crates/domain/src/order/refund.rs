@@ -1,176 +1,31 @@
-//! Refunds by staff, whole or in part. Money and goods are separate facts: a refund names an amount,
-//! units, both, or neither for all that is left.
+//! What all refunds of an order share: which units they name, what those cost, how they are carried out,
+//! and the limit of staff.
 
 use std::sync::Arc;
 
-use super::command::{OrderRefund, RequestedLine};
-use super::lifecycle::{done, load, release, release_units, transition};
+use super::command::RequestedLine;
+use super::lifecycle::{release, release_units, transition};
 use super::row::{EndReason, Line, Order, Status};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::journal::event::{Event, EventLine, OrderEvent};
-use crate::kernel::actor::{Actor, Permission, Role};
+use crate::kernel::actor::{Actor, Role};
 use crate::kernel::feature::Feature;
-use crate::kernel::value::{LINES_MAX, Money, NOTE_CHARS_MAX};
+use crate::kernel::value::LINES_MAX;
 use crate::kernel::version::Level;
-use crate::outcome::{Done, Refusal};
-use crate::payment::facts::{RefundReason, Review};
-use crate::payment::refunds::{self, NewRefund, REFUNDS_MAX, refundable};
-use crate::payment::{review, state};
-use crate::permission::Needs;
-use crate::rule::{Rule, Touch};
-use crate::seeded::orders as seeded;
+use crate::outcome::Refusal;
+use crate::payment::facts::RefundReason;
+use crate::payment::refunds::{NewRefund, refundable};
+use crate::payment::state;
 use crate::stock::row::{PoolId, Reason};
-
-impl Rule for OrderRefund {
-    fn needs(&self) -> Needs {
-        Needs::Staff(Permission::RefundsCreate)
-    }
-
-    fn touches(&self) -> Vec<Touch> {
-        vec![Touch::Order(self.id)]
-    }
-
-    fn since(&self) -> Level {
-        Level::second_if(is_partial(self) || self.reason.is_some())
-    }
-
-    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        require_fields(self)?;
-        let order = load(draft, self.id)?;
-        let is_retry = !order.status.is_sold() && !is_partial(self);
-        if is_retry && !refunds::to_retry(&order).is_empty() {
-            return review::retry(draft, order, self.reason.as_deref());
-        }
-        if draft.level() < Level::SECOND {
-            return refund_at_level_1(draft, actor, order, self);
-        }
-        refund(draft, actor, order, self).map(done)
-    }
-}
-
-const fn is_partial(command: &OrderRefund) -> bool {
-    command.amount.is_some() || !command.lines.is_empty()
-}
-
-fn require_fields(command: &OrderRefund) -> Result<(), Refusal> {
-    field::check().amount(command.amount).refuse()?;
-    require_lines(&command.lines)?;
-    field::text_if_any("/reason", command.reason.as_ref(), NOTE_CHARS_MAX)
-}
 
 pub(super) fn require_lines(lines: &[RequestedLine]) -> Result<(), Refusal> {
     field::require(lines.len() <= LINES_MAX, "/lines", "too_long")?;
     lines.iter().enumerate().try_for_each(|(at, line)| {
         field::check().quantity(format_args!("/lines/{at}/quantity"), line.quantity).refuse()
     })
-}
-
-fn refund(
-    draft: &mut Draft<'_>,
-    actor: Actor,
-    mut order: Order,
-    command: &OrderRefund,
-) -> Result<Arc<Order>, Refusal> {
-    let (status, left) = (order.status, refundable(&order));
-    // A partial refund of a fully refunded order is refused for its amount, not for the order's
-    // status.
-    let asks_too_much = is_partial(command) && !order.payment.captures.is_empty();
-    if !status.is_sold() && left == 0 && !asks_too_much {
-        return Err(Refusal::WrongStatus { status });
-    }
-    let is_exact_refund = draft.has(Feature::ExactRefunds);
-    let (units, amount) = requested(&order, command, is_exact_refund)?;
-    let moves_units = units.iter().any(|quantity| *quantity > 0);
-    // Refuse `restock` without units, or staff would believe that units are on sale again.
-    field::require(moves_units || command.restock != Some(true), "/restock", "no_units")?;
-    let provider = order.payment.capture(0).and_then(|capture| capture.provider);
-    let is_exact = provider.is_none_or(|it| it.has_precision_for(amount, order.currency));
-    field::require(is_exact || amount == left, "/amount", "too_precise")?;
-    // A refund of units comes on top of what failed refunds still owe; any other refund covers that
-    // shortfall first.
-    let owed = if moves_units { order.payment.shortfall(0) } else { 0 };
-    require_within_limit(draft, actor, &order, amount.saturating_add(owed).min(left))?;
-    let ends = moves_units && status != Status::Confirmed && units == units_left(&order);
-    // The limit on the number of refunds never blocks a refund of the whole remainder, or that
-    // money would be stuck.
-    if amount > 0 && amount < left && order.payment.extra.refunds.len() >= REFUNDS_MAX {
-        return Err(Refusal::TooManyRefunds);
-    }
-
-    // A parcel that is lost, or goods that the buyer has kept, do not come back.
-    let is_back = match status {
-        Status::Shipping | Status::Confirmed => false,
-        Status::Delivered | Status::ReturnRequested => order.has_arrived() || !is_exact_refund,
-        Status::PaymentPending
-        | Status::Paid
-        | Status::PaymentFailed
-        | Status::Expired
-        | Status::Canceled
-        | Status::Returned => true,
-    };
-    let restock = command.restock.unwrap_or(is_back);
-    // Units that need no shipping, such as tickets, are still with the shop and can be restocked.
-    let is_here = |line: &Line| status != Status::Confirmed && order.is_outstanding(line);
-    let splits = !restock && command.restock.is_none() && draft.has(Feature::LinesApart);
-    let lost =
-        order.lines.iter().zip(&units).map(|(line, units)| if is_here(line) { 0 } else { *units });
-    let scrapped: Vec<_> = if splits { lost.collect() } else { Vec::new() };
-    let movement = match (restock || splits, status) {
-        (false, _) => Reason::ReturnScrap,
-        (true, Status::Paid) => Reason::Cancel,
-        (true, _) => Reason::Restock,
-    };
-    let note = command.reason.clone();
-    if ends {
-        release(draft, &mut order, &scrapped, Reason::ReturnScrap);
-        return Ok(end(draft, order, amount, movement, note));
-    }
-    let amount = seeded::partial_amount(amount, left);
-    PartialRefund { units, scrapped, amount, movement, reason: RefundReason::Granted, note }
-        .apply(draft, &mut order);
-    Ok(draft.put(order))
-}
-
-/// Returns the units of each line and the amount that the command refunds. Refuses if that is
-/// nothing, or more than is left. Refunding all the money of an unshipped order takes back all its
-/// units, unless `is_exact` (`Feature::ExactRefunds`) is set and units are named. With `is_exact`,
-/// the default amount also includes the shipping fee if nothing is left to ship.
-fn requested(
-    order: &Order,
-    command: &OrderRefund,
-    is_exact: bool,
-) -> Result<(Vec<u32>, i64), Refusal> {
-    let (all, left) = (units_left(order), refundable(order));
-    let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
-    let is_last = units == all;
-    let has_units = units.iter().any(|quantity| *quantity > 0);
-    // The amount of a failed refund is still owed, so it cannot also cover further units.
-    let promised = if has_units && !is_last { order.payment.shortfall(0) } else { 0 };
-    let free = left.saturating_sub(promised);
-    let amount = command.amount.unwrap_or_else(|| {
-        let price = price_of(order, &units);
-        let shipping = if is_exact { needless_fee(order, &units) } else { 0 };
-        // The last units get all the remaining money. Other units get their price, plus the
-        // shipping fee if nothing is left to ship.
-        if is_last { left } else { price.saturating_add(shipping).min(free).max(price) }
-    });
-    let is_nothing = amount == 0 && !has_units;
-    if is_nothing || amount > free || units.iter().zip(&all).any(|(asked, left)| asked > left) {
-        let left = Money { amount: free, currency: order.currency };
-        return Err(Refusal::RefundExceedsPayment { left });
-    }
-    if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
-        if promised > 0 {
-            // Ending the order would refund more than staff asked for.
-            return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
-        }
-        // All the money is refunded, so take back all units too: the order must not ship.
-        return Ok((all, left));
-    }
-    Ok((units, amount))
 }
 
 /// Returns the shipping fee to refund if removing these units leaves a paid order with nothing to
@@ -232,7 +87,12 @@ pub(super) fn end(
     let (to, reason) = if has_arrived {
         (Status::Returned, RefundReason::Returned)
     } else {
-        order.reason.get_or_insert(EndReason::ByStaff);
+        let is_wanted = order.has_open_cancellation();
+        order.reason.get_or_insert(if is_wanted {
+            EndReason::ByCustomer
+        } else {
+            EndReason::ByStaff
+        });
         (Status::Canceled, RefundReason::Canceled)
     };
     release_units(draft, &mut order, movement);
@@ -294,28 +154,6 @@ impl PartialRefund {
     }
 }
 
-/// Refunds and ends a whole order, by the rule of feature level 1. Its units return to stock, or
-/// are scrapped if they were delivered and `restock` is false. Refuses unless the order is `Paid`,
-/// `Delivered` or `ReturnRequested`, and its total is within the actor's refund limit.
-fn refund_at_level_1(
-    draft: &mut Draft<'_>,
-    actor: Actor,
-    order: Order,
-    command: &OrderRefund,
-) -> Result<Done, Refusal> {
-    let movement = match (order.status, command.restock) {
-        (Status::Paid, _) => Reason::Cancel,
-        (Status::Delivered | Status::ReturnRequested, Some(false)) => Reason::ReturnScrap,
-        (Status::Delivered | Status::ReturnRequested, _) => Reason::Restock,
-        (status, _) => return Err(Refusal::WrongStatus { status }),
-    };
-    let total = order.total;
-    if let Some(limit) = limit_of(draft, actor).filter(|limit| total > *limit) {
-        return Err(Refusal::RefundLimit { limit });
-    }
-    Ok(done(end(draft, order, total, movement, None)))
-}
-
 /// Refuses with `refund_limit_exceeded` if refunding `amount` more would exceed the actor's limit.
 /// From feature level 2 on, every staff command that refunds money calls this.
 pub(crate) fn require_within_limit(
@@ -331,7 +169,8 @@ pub(crate) fn require_within_limit(
     exceeded.map_or(Ok(()), |limit| Err(Refusal::RefundLimit { limit }))
 }
 
-fn limit_of(draft: &mut Draft<'_>, actor: Actor) -> Option<i64> {
+/// Returns the most that this actor may refund for one order, or `None` if there is no limit.
+pub(super) fn limit_of(draft: &mut Draft<'_>, actor: Actor) -> Option<i64> {
     draft
         .settings()
         .refund_limit

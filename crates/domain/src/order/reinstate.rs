@@ -14,6 +14,7 @@ use super::create::{self, check_customer, require_active, terms_of};
 use super::lifecycle::{amend, done, load, require_status};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, Order, Source, Status};
+use super::short_hold::Start;
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::report::places;
@@ -166,7 +167,7 @@ pub(crate) fn place_again(
                 Cause::order(id),
             );
         }
-        if ended.number().is_none() {
+        if ended.is_from_level_1() {
             // Orders of level 1 store no terms.
             line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
         } else if draft.has(Feature::Mailings) {
@@ -195,7 +196,11 @@ pub(crate) fn place_again(
         source: Source::Direct,
         reinstates: Some(ended.id),
         // Money commits a buyer only while the order has it: staff may yet reverse a transfer that moves here.
-        is_reservation: ended.extra.is_reservation && ended.extra.committed_at.is_none(),
+        start: if ended.extra.is_reservation && ended.extra.committed_at.is_none() {
+            Start::Reserved
+        } else {
+            Start::Binding
+        },
     };
     place(draft, placement)
 }

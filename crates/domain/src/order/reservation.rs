@@ -8,10 +8,12 @@ use serde::{Deserialize, Serialize};
 use super::address::ask_for_transfer;
 use super::command::OrderCreate;
 use super::create;
-use super::lifecycle::{done, load_own, pay_if_free};
+use super::lifecycle::{done, load_own, note_binding, pay_if_free};
 use super::row::Source;
+use super::short_hold::{self, Start};
 use crate::draft::Draft;
 use crate::kernel::actor::Actor;
+use crate::kernel::extra::optional_fields;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::{Money, Sealed};
@@ -20,22 +22,53 @@ use crate::outcome::{Done, Refusal};
 use crate::payment::checkout::{require_address, require_idle, unpaid};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
+use crate::settings::row::SettingsExtra;
 use crate::waitlist::command::WaitlistJoin;
-use crate::waitlist::row::ReservingEntry;
+use crate::waitlist::row::{ReservingEntry, ShortHoldEntry};
 use crate::wishlist::command::WishlistOrder;
 use crate::wishlist::rules as wishlist;
 
+/// A command that places an order or joins a waitlist, whose order is to be a reservation.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Reserve<C> {
+    /// That command.
+    pub command: C,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: ReserveExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a [`Reserve`].
+    pub struct ReserveExtra {
+        /// The reservation is a short hold.
+        #[since(ShortHolds)]
+        pub is_short_hold: bool,
+    }
+}
+
 /// An [`OrderCreate`] whose order is a reservation.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct OrderReserve(pub OrderCreate);
-
+pub type OrderReserve = Reserve<OrderCreate>;
 /// A [`WishlistOrder`] whose order is a reservation.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct WishlistReserve(pub WishlistOrder);
-
+pub type WishlistReserve = Reserve<WishlistOrder>;
 /// A [`WaitlistJoin`] whose entry becomes a reservation at its turn.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct WaitlistReserve(pub WaitlistJoin);
+pub type WaitlistReserve = Reserve<WaitlistJoin>;
+
+impl<C> Reserve<C> {
+    /// Wraps a command, so that its order is a reservation.
+    pub const fn new(command: C, is_short_hold: bool) -> Self {
+        Self { command, extra: ReserveExtra { is_short_hold } }
+    }
+
+    /// Returns how an order begins that this command places now.
+    fn start(&self, draft: &mut Draft<'_>) -> Start {
+        if !self.extra.is_short_hold {
+            return Start::Reserved;
+        }
+        Start::ShortHold(draft.get::<SettingsExtra>(()).unwrap_or_default().short_hold_ms())
+    }
+}
 
 /// `POST /v1/orders/{id}/commitments`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -55,19 +88,20 @@ impl Rule for OrderReserve {
     const SINCE: Level = Feature::Reservations.level();
 
     fn needs(&self) -> Needs {
-        self.0.needs()
+        self.command.needs()
     }
 
     fn touches(&self) -> Vec<Touch> {
-        self.0.touches()
+        self.command.touches()
     }
 
     fn sealed(&self) -> Option<&Sealed> {
-        self.0.sealed()
+        self.command.sealed()
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        create::create_at(draft, user(actor)?, &self.0, Source::Direct, None, true)
+        let start = self.start(draft);
+        create::create_at(draft, user(actor)?, &self.command, Source::Direct, None, start)
     }
 }
 
@@ -75,19 +109,20 @@ impl Rule for WishlistReserve {
     const SINCE: Level = Feature::Reservations.level();
 
     fn needs(&self) -> Needs {
-        self.0.needs()
+        self.command.needs()
     }
 
     fn touches(&self) -> Vec<Touch> {
-        self.0.touches()
+        self.command.touches()
     }
 
     fn sealed(&self) -> Option<&Sealed> {
-        self.0.sealed()
+        self.command.sealed()
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        wishlist::order(draft, user(actor)?, &self.0, true)
+        let start = self.start(draft);
+        wishlist::order(draft, user(actor)?, &self.command, start)
     }
 }
 
@@ -95,21 +130,24 @@ impl Rule for WaitlistReserve {
     const SINCE: Level = Feature::Reservations.level();
 
     fn needs(&self) -> Needs {
-        self.0.needs()
+        self.command.needs()
     }
 
     fn touches(&self) -> Vec<Touch> {
-        self.0.touches()
+        self.command.touches()
     }
 
     fn sealed(&self) -> Option<&Sealed> {
-        self.0.sealed()
+        self.command.sealed()
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let joined = self.0.decide(draft, actor)?;
+        let joined = self.command.decide(draft, actor)?;
         if let Done::WaitlistEntry { entry, .. } = &joined {
             draft.put(ReservingEntry { entry: entry.id });
+            if self.extra.is_short_hold {
+                draft.put(ShortHoldEntry { entry: entry.id });
+            }
         }
         Ok(joined)
     }
@@ -144,6 +182,8 @@ impl Rule for OrderCommit {
             return Ok(done(order));
         }
         order.extra.committed_at = Some(draft.now());
+        note_binding(draft, &mut order);
+        short_hold::end(draft, &mut order);
         let is_first = !order.extra.is_transfer_asked;
         ask_for_transfer(draft, &mut order, is_first);
         let order = draft.put(order);

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::number::OrderNumber;
-use super::statement::{Withdrawal, WithdrawalPeriod};
+use super::statement::{CancellationRequest, Withdrawal, WithdrawalPeriod};
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
@@ -75,7 +75,8 @@ impl Status {
         }
     }
 
-    /// Returns whether the order never changes status again.
+    /// Returns whether the order has ended. Only `Confirmed` can be left again: when staff accept a
+    /// withdrawal, or report a late delivery.
     pub const fn is_terminal(self) -> bool {
         match self {
             Self::PaymentFailed
@@ -362,6 +363,28 @@ optional_fields! {
         pub is_reservation: bool,
         /// When its buyer committed to the reservation and its current total, without paying.
         pub committed_at: Option<Millis>,
+        /// During a [short hold](super::short_hold): the deadline that applies once it ends. This and the
+        /// later fields are set from level 6 on.
+        pub full_pay_by: Option<Millis>,
+        /// The log entry that last made the reservation binding. Read it with [`Order::bound`].
+        pub bound: Option<Stamp>,
+        /// When its shipment was reported. Read it with [`Order::shipped_at`].
+        pub shipped_at: Option<Millis>,
+        /// When it arrived, as reported. Read it with [`Order::delivered_at`].
+        pub delivered_at: Option<Millis>,
+        /// When its address was last replaced.
+        pub readdressed_at: Option<Millis>,
+        /// When staff marked it as being packed. Exports mark it too, so read it with
+        /// [`packed_at`](crate::label::packed_at).
+        pub packed_at: Option<Millis>,
+        /// When staff last removed that mark, which voids all exports until then.
+        pub unpacked_at: Option<Millis>,
+        /// The buyer's request to cancel it while it was being packed.
+        pub cancellation: Option<CancellationRequest>,
+        /// How often a new address has moved its deposit to another tax country.
+        pub deposit_moves: u8,
+        /// Once the deposit may move no more: the tax country in which it stays while the order is unpaid.
+        pub deposit_country: Option<Option<CountryCode>>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -379,12 +402,19 @@ pub enum Concern {
     CalledOff,
     /// The provider holds one of its refunds for lack of balance.
     RefundHeld,
+    /// Its buyer has asked to cancel it while it is being packed. From level 6 on.
+    CancellationRequested,
 }
 
 impl Concern {
     /// Every concern.
-    pub const ALL: [Self; 4] =
-        [Self::Withdrawal, Self::LabelOutdated, Self::CalledOff, Self::RefundHeld];
+    pub const ALL: [Self; 5] = [
+        Self::Withdrawal,
+        Self::LabelOutdated,
+        Self::CalledOff,
+        Self::RefundHeld,
+        Self::CancellationRequested,
+    ];
 
     /// Returns the number that stands for this variant in storage keys.
     pub const fn number(self) -> u8 {
@@ -393,6 +423,7 @@ impl Concern {
             Self::LabelOutdated => 1,
             Self::CalledOff => 2,
             Self::RefundHeld => 3,
+            Self::CancellationRequested => 4,
         }
     }
 
@@ -403,6 +434,7 @@ impl Concern {
             Self::LabelOutdated => "label_outdated",
             Self::CalledOff => "called_off",
             Self::RefundHeld => "refund_held",
+            Self::CancellationRequested => "cancellation_requested",
         }
     }
 }
@@ -427,6 +459,12 @@ impl Order {
         self.extra.position.map(|position| OrderNumber { ticket: self.ticket.revision, position })
     }
 
+    /// Returns whether the order was placed at feature level 1. Such an order has no number, its lines
+    /// have no terms, and it does not record whether a timer set its status.
+    pub const fn is_from_level_1(&self) -> bool {
+        self.extra.position.is_none()
+    }
+
     /// Returns the order's lines that still have unrefunded units, or all lines if every unit was
     /// refunded.
     pub fn lines_left(&self) -> impl Iterator<Item = &Line> {
@@ -438,10 +476,10 @@ impl Order {
     /// not it was sent yet. For orders placed at feature level 1, returns whether the order has an
     /// address.
     pub fn needs_shipping(&self) -> bool {
-        match self.extra.position {
-            Some(_) => self.lines_left().any(|line| !line.extra.no_shipping),
-            None => self.address.is_some(),
+        if self.is_from_level_1() {
+            return self.address.is_some();
         }
+        self.lines_left().any(|line| !line.extra.no_shipping)
     }
 
     /// Returns whether the order is open, and was neither shipped nor handed over.
@@ -459,15 +497,6 @@ impl Order {
         !self.lines_left().any(|line| is_final(&line.extra))
     }
 
-    /// Returns whether somebody reported that the order arrived, or it has no parcel that could be
-    /// lost. Orders of feature level 1 do not record whether a delivery was reported.
-    pub fn has_arrived(&self) -> bool {
-        let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
-        let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
-        let is_reported = status == Status::Delivered && !is_assumed && self.number().is_some();
-        is_reported || !self.needs_shipping()
-    }
-
     pub(crate) fn forget_return_request(&mut self) {
         for line in &mut self.lines {
             (line.extra.kept_quantity, line.extra.is_return_granted) = (0, false);
@@ -479,8 +508,20 @@ impl Order {
         self.lines.iter().any(|line| line.extra.withdrawn_quantity > 0)
     }
 
-    /// Returns the order's concerns for staff: an open withdrawal, an outdated label, units left
-    /// from a called-off sale, or a held refund. A payment flagged for review is not among them, so
+    /// Returns whether the buyer's request to cancel waits for the decision of staff.
+    pub fn has_open_cancellation(&self) -> bool {
+        self.extra.cancellation.as_ref().is_some_and(|it| it.verdict.is_none())
+    }
+
+    /// Returns whether the order should not be packed or shipped before staff have reviewed its
+    /// payment, or decided about a withdrawal or a request to cancel.
+    pub fn waits_for_staff(&self) -> bool {
+        self.payment.extra.review.is_some()
+            || self.has_open_withdrawal()
+            || self.has_open_cancellation()
+    }
+
+    /// Returns the order's concerns for staff. A payment flagged for review is not among them, so
     /// check `payment.extra.review` too.
     pub fn concerns(&self) -> impl Iterator<Item = Concern> {
         let stays = |line: &Line| line.extra.outlasts_call_off && line.units_left() > 0;
@@ -489,6 +530,7 @@ impl Order {
             Concern::LabelOutdated => self.extra.is_label_outdated,
             Concern::CalledOff => self.extra.is_listed_by_call_off && self.lines.iter().any(stays),
             Concern::RefundHeld => self.payment.extra.refunds.iter().any(RefundEntry::is_held),
+            Concern::CancellationRequested => self.has_open_cancellation(),
         })
     }
 
@@ -527,6 +569,42 @@ impl Order {
     /// Checks whether the order is an open reservation that its buyer has not committed to yet.
     pub fn awaits_commitment(&self) -> bool {
         self.status == Status::PaymentPending && self.is_uncommitted()
+    }
+
+    /// Returns the log entry that made the order binding, or `None` for a mere reservation. A
+    /// reservation that became binding at feature level 5 has the right time, but the revision of its
+    /// placing.
+    pub fn bound(&self) -> Option<Stamp> {
+        if !self.extra.is_reservation {
+            return Some(self.ticket);
+        }
+        let at_level_5 = || {
+            let now = self.extra.committed_at.or_else(|| self.paid_at())?.max(self.ticket.now);
+            Some(Stamp { now, ..self.ticket })
+        };
+        self.extra.bound.or_else(at_level_5).filter(|_| !self.is_uncommitted())
+    }
+
+    /// Returns whether the order is unpaid and binding, and its buyer was asked for a bank transfer or
+    /// has sent a part of the money.
+    pub fn awaits_transfer(&self) -> bool {
+        self.status == Status::PaymentPending
+            && (self.extra.is_transfer_asked || self.payment.deposit() > 0)
+            && !self.is_uncommitted()
+            && self.amount_missing() > 0
+    }
+
+    /// Returns whether the buyer may have sent a bank transfer: they were shown the bank details, or the
+    /// shop `takes_transfers` and the order is binding, costs something and is paid here.
+    pub fn may_get_transfer(&self, takes_transfers: bool) -> bool {
+        self.extra.is_transfer_asked
+            || (takes_transfers && self.total > 0 && !self.is_external() && !self.is_uncommitted())
+    }
+
+    /// Returns the tax country in which the order's money is booked now.
+    pub(crate) fn booked_country(&self) -> Option<CountryCode> {
+        let kept = self.extra.deposit_country.filter(|_| self.status == Status::PaymentPending);
+        kept.unwrap_or(self.extra.tax_country)
     }
 
     /// Checks whether the order needs shipping but has no address yet. It cannot be paid until it
@@ -628,6 +706,8 @@ indexes! {
     ReopenedOrders(1128, "reopened_orders", IndexKind::Stored): (Revision, OrderId);
     /// Paid orders on a pool that have not left, each with the number of its units there.
     UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
+    /// Orders that await a bank transfer, by their deadline.
+    AwaitedTransfers(1136, "awaited_transfers", IndexKind::Live): (Millis, OrderId);
 }
 
 /// Returns the last 16 bytes of a provider's id for a capture. Two ids may share them.
@@ -686,6 +766,9 @@ impl Row for Order {
             if let (true, Some(pay_by)) = (unpaid, self.pay_by) {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));
             }
+        }
+        if let Some(pay_by) = self.pay_by.filter(|_| self.awaits_transfer()) {
+            rows.add::<AwaitedTransfers>((pay_by, id));
         }
         for concern in self.concerns() {
             rows.add::<OrdersByConcern>((concern.number(), ticket, id));

@@ -1,4 +1,4 @@
-//! The record of a buyer's withdrawal from the contract, as stored in the order.
+//! A buyer's withdrawals from the contract and their request to cancel, as stored in the order.
 
 use serde::{Deserialize, Serialize};
 
@@ -59,7 +59,17 @@ impl WithdrawalEffect {
     }
 }
 
-/// The decision of staff about a withdrawal.
+/// A buyer's request to cancel an order that is being packed.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CancellationRequest {
+    /// When it was received.
+    pub at: Millis,
+    /// What became of it. Canceling the order grants it, and shipping the order rejects it without a
+    /// reason.
+    pub verdict: Option<Verdict>,
+}
+
+/// The decision of staff about a withdrawal or a request to cancel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Verdict {
     /// When they decided.

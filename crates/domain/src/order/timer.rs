@@ -84,8 +84,7 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
 /// the order may ship now.
 fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis> {
     let now = draft.now();
-    let is_held = order.payment.extra.review.is_some() || order.has_open_withdrawal();
-    let review = is_held.then(|| now.plus(REVIEW_WAIT_MS));
+    let review = order.waits_for_staff().then(|| now.plus(REVIEW_WAIT_MS));
     let has_lines_apart = draft.has(Feature::LinesApart);
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
     let products = parcel.filter_map(|line| draft.get::<Product>(line.product));

@@ -1,11 +1,14 @@
 //! Open orders: those of a pool that are overdue, and those that a customer has.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::row::{
-    HoldsDue, LiveOrdersByPool, Order, OwedByCustomer, PaidOrders, Source, Status, UnpaidOrders,
+    AwaitedTransfers, HoldsDue, LiveOrdersByPool, Order, OwedByCustomer, PaidOrders, Source,
+    Status, UnpaidOrders,
 };
 use crate::draft::Draft;
+use crate::extension::lazy;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId};
 use crate::kernel::row::REVISIONS;
@@ -22,6 +25,30 @@ pub(crate) fn overdue(draft: &Draft<'_>, pool: PoolId, limit: usize) -> Vec<Orde
     let most = limit.saturating_add(draft.written::<Order>().count());
     let ids = draft.base().scan::<HoldsDue>(first, last, most).into_iter().map(|(.., id)| id);
     ids.filter(|id| !draft.has_written::<Order>(*id)).take(limit).collect()
+}
+
+/// Returns up to `limit` orders that await a bank transfer, those that expire soonest first.
+pub fn awaiting_transfer(view: &dyn RowSource, limit: usize) -> Vec<Order> {
+    let first = (Millis::new(i64::MIN), OrderId::new(0));
+    let last = (Millis::new(i64::MAX), OrderId::new(u128::MAX));
+    let keys = view.scan::<AwaitedTransfers>(first, last, limit);
+    let orders = keys.into_iter().filter_map(|(_, id)| view.get::<Order>(id));
+    let current = |it: Arc<Order>| lazy::extended(view, &it).unwrap_or_else(|| (*it).clone());
+    let mut orders: Vec<_> = orders.map(current).collect();
+    orders.sort_by_key(|it| it.pay_by);
+    orders
+}
+
+/// Counts the unpaid orders of a sale and its variants whose deadline is later than `at`, up to `limit`
+/// for each variant. An order with several variants counts once.
+pub fn count_later_than(view: &dyn RowSource, sale: SaleId, at: Millis, limit: usize) -> usize {
+    let variants = view.get::<Sale>(sale).map(|it| it.extra.variants.clone()).unwrap_or_default();
+    let of_pool = |pool| {
+        let last = (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
+        view.scan::<HoldsDue>((pool, at.plus(1), OrderId::new(0)), last, limit)
+    };
+    let keys = variants.into_iter().chain([sale]).map(PoolId::Sale).flat_map(of_pool);
+    keys.map(|(.., id)| id).collect::<BTreeSet<_>>().len()
 }
 
 /// Returns the pools that have unpaid orders.

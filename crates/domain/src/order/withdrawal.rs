@@ -8,7 +8,7 @@ use super::lifecycle::{amend, done, load, load_own, transition};
 use super::refund::{
     named_units, needless_fee, price_of, require_lines, require_within_limit, units_left,
 };
-use super::row::{EndReason, Line, Order, Status};
+use super::row::{BeforeReturn, EndReason, Line, Order, Status};
 use super::statement::{Verdict, WITHDRAWALS_MAX, Withdrawal, WithdrawalEffect};
 use super::take_back::take_back;
 use super::{period, returns};
@@ -147,15 +147,12 @@ fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -
 /// return, or is left to staff. An unpaid order is canceled, and units that are already being
 /// returned stay so. Otherwise staff decide if the withdrawal is late or includes a final sale.
 /// Units that have left the shop must be returned. If none have left, they are refunded, except
-/// that staff decide if a shipping label may exist or the order has too many refunds.
+/// that staff decide if the order is being packed or the order has too many refunds.
 fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) -> WithdrawalEffect {
     let is_returning = order.status == Status::ReturnRequested;
-    let stage = order.extra.before_return.map_or(order.status, |before| before.status);
-    let mut end = order.extra.before_return.map_or(order.due_at, |before| before.due_at);
+    let BeforeReturn { status: stage, entered_at, due_at: mut end, .. } = order.stage();
     if stage == Status::Delivered && draft.has(Feature::LegalPeriods) {
-        let arrived_at =
-            order.extra.before_return.map_or(order.entered_at, |before| before.entered_at);
-        end = Some(period::end(draft, order, arrived_at, end));
+        end = Some(period::end(draft, order, entered_at, end));
     }
     let is_in_time = matches!(stage, Status::Paid | Status::Shipping)
         || (stage == Status::Delivered && end.is_none_or(|end| at < end));
@@ -172,12 +169,12 @@ fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) ->
         WithdrawalEffect::WithStaff
     } else if !all_selected_lines(order, units, |line, _| order.is_outstanding(line)) {
         WithdrawalEffect::ReturnRequested
-    } else if label::concerns(draft, order, units)
+    } else if label::protects(draft, order, units)
         || order.payment.extra.refunds.len() >= REFUNDS_MAX
     {
         WithdrawalEffect::WithStaff
     } else {
-        // The units are still with the shop and no label is under way, so refund them at once.
+        // The units are still with the shop and nobody is packing them, so refund them at once.
         WithdrawalEffect::Refunded
     }
 }
@@ -276,6 +273,9 @@ impl Rule for WithdrawalDecide {
             );
         }
         let order = if !self.accept {
+            if label::is_packed(draft, &order) {
+                places::note_refusal_to_release(draft, &order);
+            }
             notify_of_change(draft, &order, OrderNotice::WithdrawalRejected(draft.now()));
             order
         } else if refunds {

@@ -1,12 +1,12 @@
 //! Withdrawals that arrive without the buyer's login: staff record a letter, or the buyer proves their e-mail
 //! address with a mailed code. The code allows nothing else, so it also works for a blocked account.
 
+use super::backdating;
 use super::command::{WithdrawalByCode, WithdrawalRecord};
 use super::lifecycle::{done, find, load};
 use super::withdrawal::require_refund_within_limit;
 use crate::draft::Draft;
 use crate::email_code::{CodePurpose, TypedCode};
-use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Sealed;
@@ -15,10 +15,6 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::user::find::by_email;
-
-/// How far the clock of the sender may be ahead.
-const SKEW_MAX_MS: i64 = 60 * 1_000;
-const DAY_MS: i64 = 24 * 3_600_000;
 
 impl Rule for WithdrawalRecord {
     const SINCE: Level = Feature::LegalPeriods.level();
@@ -39,11 +35,8 @@ impl Rule for WithdrawalRecord {
         let (statement, now) = (&self.statement, draft.now());
         statement.check()?;
         let (order, at) = (load(draft, statement.id)?, self.received_at.unwrap_or(now));
-        field::require(at <= now.plus(SKEW_MAX_MS), "/received_at", "in_the_future")?;
-        // Staff may enter only a day, which then begins before an order of the same day.
-        field::require(order.ticket.now <= at.plus(DAY_MS), "/received_at", "before_the_order")?;
+        let at = backdating::within_life(draft, &order, "/received_at", at)?;
         let units = statement.accepted_units(draft, &order)?;
-        let at = at.clamp(order.ticket.now.min(now), now);
         require_refund_within_limit(draft, actor, &order, &units, at)?;
         Ok(done(statement.record(draft, order, units, at)))
     }

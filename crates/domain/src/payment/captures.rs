@@ -7,7 +7,6 @@ use super::row::{Capture, Payment, PaymentStatus, Provider, RefundState};
 use super::state::release;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
-use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
 
@@ -39,16 +38,18 @@ pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) ->
 
 /// Publishes the refund or duplicate-capture event for money just received that must go back, such
 /// as a late payment. Sets the payment to `RefundPending`, unless an earlier capture keeps it
-/// `Paid`.
-pub(super) fn announce_unwanted(draft: &mut Draft<'_>, order: &mut Order, amount: i64) {
+/// `Paid`. `is_duplicate` says whether money after the first capture is announced as a duplicate.
+pub(super) fn announce_unwanted(
+    draft: &mut Draft<'_>,
+    order: &mut Order,
+    amount: i64,
+    is_duplicate: bool,
+) {
     let is_first = order.payment.captures.len() == 1;
     if is_first || order.payment.status != PaymentStatus::Paid {
         order.payment.status = PaymentStatus::RefundPending;
     }
-    // A further transfer is a surplus. Only a provider can take the same payment twice.
-    let is_transfer = order.payment.captures.last().is_some_and(|it| it.provider.is_none());
-    let is_surplus = is_transfer && draft.has(Feature::CompleteEvents);
-    let what = if is_first || is_surplus {
+    let what = if is_first || !is_duplicate {
         PaymentEvent::RefundRequested
     } else {
         PaymentEvent::DuplicateCapture
@@ -72,10 +73,15 @@ pub(super) fn add_from_balance(
 
 /// Adds a capture for `amount` of the order's bank transfers, requests its refund, publishes the
 /// event, and returns the capture's position. Sets the payment to `RefundPending`, unless an
-/// earlier capture keeps it `Paid`.
-pub(super) fn owe(draft: &mut Draft<'_>, order: &mut Order, amount: i64) -> u32 {
+/// earlier capture keeps it `Paid`. For `is_duplicate`, see [`announce_unwanted`].
+pub(super) fn owe(
+    draft: &mut Draft<'_>,
+    order: &mut Order,
+    amount: i64,
+    is_duplicate: bool,
+) -> u32 {
     let position = add_from_balance(draft, order, amount, RefundState::Pending);
-    announce_unwanted(draft, order, amount);
+    announce_unwanted(draft, order, amount, is_duplicate);
     position
 }
 
@@ -85,7 +91,22 @@ pub(crate) fn owe_deposit(draft: &mut Draft<'_>, order: &mut Order) {
     let deposit = order.payment.deposit();
     if deposit > 0 {
         order.payment.balance_mut().deposit = 0;
-        owe(draft, order, deposit);
+        owe(draft, order, deposit, false);
+    }
+}
+
+impl Payment {
+    /// Removes the references that staff entered for the transfers, also from the captures that are named
+    /// after them.
+    pub fn forget_references(&mut self) {
+        for transfer in self.extra.balance.iter_mut().flat_map(|it| &mut it.transfers) {
+            transfer.reference = None;
+        }
+        let captures = (1_u32..).zip(&mut self.captures);
+        for (number, capture) in captures.filter(|(_, it)| it.provider.is_none()) {
+            capture.provider_ref =
+                if number == 1 { OUTSIDE.to_owned() } else { format!("{OUTSIDE} {number}") };
+        }
     }
 }
 

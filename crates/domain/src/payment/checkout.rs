@@ -14,6 +14,7 @@ use crate::kernel::value::Money;
 use crate::kernel::version::Level;
 use crate::order::lifecycle::load_own;
 use crate::order::row::{Order, Status};
+use crate::order::short_hold;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
@@ -85,6 +86,10 @@ fn select(
     if let Some((_, cause)) = payment.extra.refusals.iter().find(|(it, _)| *it == provider) {
         return Err(field::invalid("/provider", cause.as_str()));
     }
+    if is_elsewhere {
+        short_hold::end(draft, &mut order);
+    }
+    let payment = &mut order.payment;
     if let Some(old) = payment.method.take() {
         if old.provider == provider && old.two_phase && two_phase {
             // The payment object at the provider can be reused.

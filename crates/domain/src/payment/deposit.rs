@@ -10,9 +10,32 @@ use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::journal::event::{Event, PaymentEvent};
-use crate::kernel::value::Millis;
-use crate::order::lifecycle;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{CountryCode, Millis};
+use crate::order::lifecycle::{self, note_binding};
 use crate::order::row::{Order, Status};
+use crate::order::short_hold;
+
+/// How often a new address moves a deposit to another tax country. Each move books two corrections for
+/// each transfer, and a buyer can repeat it at will.
+const DEPOSIT_MOVES_MAX: u8 = 3;
+
+/// The route through which staff record money. It decides the events, as each has its own manual.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Route {
+    /// `payment.paid` has the money that the order lacked, and `payment.received` all other money.
+    Transfers,
+    /// `payment.paid` has the whole amount, and a further payment is a `payment.duplicate_capture`.
+    Settlements,
+}
+
+impl Route {
+    /// Returns the route whose events `settlements` has. At feature level 5, they are those of
+    /// `transfers`.
+    pub(super) fn of_settlements(draft: &Draft<'_>) -> Self {
+        if draft.has(Feature::CheckedTransfers) { Self::Settlements } else { Self::Transfers }
+    }
+}
 
 /// Builds a received transfer dated `at`, or now if `at` is missing or in the future.
 pub(super) fn arrived(
@@ -29,24 +52,36 @@ pub(super) fn arrived(
 /// which becomes paid once its total is final and covered. For any other order, it first pays what
 /// staff had waived, and the rest is owed back. The buyer is notified, unless all of it went to a
 /// waived amount.
-pub(super) fn receive(draft: &mut Draft<'_>, mut order: Order, transfer: Transfer) -> Arc<Order> {
+pub(super) fn receive(
+    draft: &mut Draft<'_>,
+    mut order: Order,
+    transfer: Transfer,
+    route: Route,
+) -> Arc<Order> {
     let amount = transfer.amount;
     order.payment.balance_mut().transfers.push(transfer);
-    allocate(draft, order, amount)
+    allocate(draft, order, amount, route)
 }
 
 /// Applies `amount` of an already recorded transfer to the order. An unpaid order adds it to its
 /// deposit, and is paid once that covers the total, unless it still lacks an address. For any other
 /// order, the money first pays what staff had waived, and the rest must be refunded. Stores the
 /// order and notifies the buyer, unless all the money went to a waived amount.
-pub(super) fn allocate(draft: &mut Draft<'_>, mut order: Order, amount: i64) -> Arc<Order> {
+pub(super) fn allocate(
+    draft: &mut Draft<'_>,
+    mut order: Order,
+    amount: i64,
+    route: Route,
+) -> Arc<Order> {
     if order.status == Status::PaymentPending {
         let balance = order.payment.balance_mut();
         balance.deposit = balance.deposit.saturating_add(amount);
         if is_covered(&order) {
             // The transfers now cover the total. Any surplus becomes a refund.
-            return pay_in_full(draft, order);
+            return pay_when_covered(draft, order, route);
         }
+        note_binding(draft, &mut order);
+        short_hold::end(draft, &mut order);
         // This is a part payment, or the total is not final yet. The order stays unpaid.
         publish_difference(draft, &order);
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
@@ -56,7 +91,12 @@ pub(super) fn allocate(draft: &mut Draft<'_>, mut order: Order, amount: i64) -> 
     let kept = pay_waived_part(&mut order, amount);
     if kept < amount {
         // The rest pays for nothing, so it is owed to the buyer.
-        let position = captures::owe(draft, &mut order, amount.saturating_sub(kept));
+        let position = captures::owe(
+            draft,
+            &mut order,
+            amount.saturating_sub(kept),
+            route == Route::Settlements,
+        );
         notify_of_change(draft, &order, OrderNotice::LateTransfer(position));
     }
     publish_difference(draft, &order);
@@ -71,6 +111,7 @@ pub(crate) fn credit_from(
     order: &mut Order,
     transfer: Transfer,
 ) {
+    note_binding(draft, order);
     draft.publish(Event::CarriedOver { from: ended.id, to: order.id, amount: transfer.amount });
     publish_difference(draft, ended);
     credit(order, transfer);
@@ -86,9 +127,14 @@ pub(super) fn credit(order: &mut Order, transfer: Transfer) {
 /// Marks an order as paid whose deposit (the bank transfers so far) covers its total. The payment
 /// is dated when that much had arrived, and any surplus is owed back. Sells the held units,
 /// publishes the events and notifies the buyer.
-pub(crate) fn pay_in_full(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
+pub(crate) fn pay_in_full(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
+    pay_when_covered(draft, order, Route::Transfers)
+}
+
+/// Does the work of [`pay_in_full`], with the events of `route`.
+fn pay_when_covered(draft: &mut Draft<'_>, mut order: Order, route: Route) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
-    pay(draft, order, paid_at.unwrap_or(draft.now()))
+    pay(draft, order, paid_at.unwrap_or(draft.now()), route)
 }
 
 /// Pays an unpaid order with its deposit, and waives the rest of the total. Sells the held units,
@@ -97,7 +143,7 @@ pub(super) fn waive(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) ->
     let rest = order.amount_missing();
     order.payment.balance_mut().waived = rest;
     order.payment.extra.difference = rest.saturating_neg();
-    pay(draft, order, paid_at)
+    pay(draft, order, paid_at, Route::Transfers)
 }
 
 /// Marks the order as paid if its bank transfers now cover its total, as they may after a change of
@@ -105,7 +151,25 @@ pub(super) fn waive(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) ->
 /// notifies the buyer, and any surplus is owed back. Returns the order unchanged if the transfers
 /// fall short, or if it still lacks an address.
 pub(crate) fn pay_if_covered(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Order> {
-    if is_covered(&order) { pay(draft, Arc::unwrap_or_clone(order), draft.now()) } else { order }
+    if is_covered(&order) {
+        pay(draft, Arc::unwrap_or_clone(order), draft.now(), Route::Transfers)
+    } else {
+        order
+    }
+}
+
+/// Counts that an unpaid order is about to get the tax country `new`, if that moves its transfers.
+/// After [`DEPOSIT_MOVES_MAX`] moves, they stay where they are until the order is paid or ends.
+pub(crate) fn note_new_country(draft: &Draft<'_>, order: &mut Order, new: Option<CountryCode>) {
+    let moves = order.payment.deposit() > 0 && order.extra.tax_country != new;
+    if !moves || !draft.has(Feature::CheckedTransfers) {
+        return;
+    }
+    if order.extra.deposit_moves < DEPOSIT_MOVES_MAX {
+        order.extra.deposit_moves = order.extra.deposit_moves.saturating_add(1);
+    } else {
+        order.extra.deposit_country.get_or_insert(order.extra.tax_country);
+    }
 }
 
 /// Returns the waived amount that a later transfer can still pay. It is 0 unless the order is sold
@@ -125,14 +189,20 @@ fn is_covered(order: &Order) -> bool {
 /// Marks the order as paid at `paid_at`, and turns the amount due from its deposit into a capture.
 /// Any surplus is then owed to the buyer. Sells the held units, publishes the events and notifies
 /// the buyer.
-fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) -> Arc<Order> {
+fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();
     balance.deposit = balance.deposit.saturating_sub(amount);
     captures::add_from_balance(draft, &mut order, amount, RefundState::None);
     (order.payment.status, order.extra.paid_at) = (PaymentStatus::Paid, Some(paid_at));
+    let mut announced = amount;
+    if route == Route::Settlements && order.payment.deposit() > 0 {
+        announced = order.payment.captured();
+        // The surplus becomes the next capture when the order enters its new status.
+        order.payment.extra.surplus = u32::try_from(order.payment.captures.len()).ok();
+    }
     // Earlier part payments were announced when they came, so this event has only the rest.
-    let rest = amount.saturating_sub(announced_money(draft, &order)).max(0);
+    let rest = announced.saturating_sub(announced_money(draft, &order)).max(0);
     publish(draft, &order, PaymentEvent::Paid, rest, None);
     lifecycle::pay(draft, order)
 }

@@ -53,6 +53,7 @@ pub(crate) fn refuse(
             | Action::PaymentReview(_)
             | Action::OrderReveal(_)
             | Action::OrdersAcknowledge(_)
+            | Action::OrdersPack(_)
     ) || (is_closed
         && may(actor, Permission::OrdersAct)
         && matches!(action, Action::OrderCancel(_) | Action::OrderCancelWithRestock(_)));

@@ -12,6 +12,8 @@
 //!
 //! The next call to a provider is derived from the payment's row ([`Payment::next_call`]), and each
 //! decision keeps an effect in step with it ([`calls`]), so no rule has to remember to queue one.
+//!
+//! The files that are named for a feature level hold its frozen rules, which only older clusters run.
 
 pub mod balance;
 pub mod calls;
@@ -23,12 +25,15 @@ pub(crate) mod compare;
 pub(crate) mod deposit;
 pub(crate) mod elsewhere;
 pub(crate) mod events;
-pub(crate) mod external;
 pub mod facts;
 pub mod hold;
 pub mod incident;
 mod incident_rules;
+mod level1;
+mod level4_links;
+mod level4_transfers;
 pub mod link;
+mod link_report;
 pub mod mismatch;
 pub(crate) mod paid_elsewhere;
 mod refund_list;

@@ -1,13 +1,16 @@
 //! Takes money out of a balance: a transfer that staff entered by mistake, or the money of an order that is
 //! placed again. Money that was already paid back can never be taken out.
 
+use std::sync::Arc;
+
 use super::balance::{Transfer, TransferStatus};
 use super::command::TransferReverse;
+use super::deposit::{self, Route};
 use super::events::publish;
 use super::facts::RefundStatus;
+use super::refunds;
 use super::row::{PaymentStatus, RefundState};
-use super::transfer_checks::{require_recent, require_room};
-use super::{deposit, refunds};
+use super::transfer_checks::{require_price, require_recent, require_room};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
@@ -56,8 +59,7 @@ impl Rule for TransferReverse {
         }
         update_paid_at(&mut order, &wrong);
         if lost < 0 {
-            // More has arrived than was recorded.
-            return Ok(done(deposit::allocate(draft, order, lost.saturating_neg())));
+            return Ok(done(add_difference(draft, order, lost.saturating_neg())));
         }
         if (order.status == Status::PaymentPending && lost > 0) || order.payment.owed() < owed {
             // An earlier mail has told the buyer that this money has arrived, or that it will be paid back.
@@ -82,11 +84,26 @@ impl TransferReverse {
         }
         let amount = self.amount.unwrap_or(wrong.amount);
         field::check().range("/amount", amount, 1..=Money::TOTAL_MAX).refuse()?;
+        require_price(draft, order)?;
         require_recent(draft, self.received_at)?;
         require_room(draft, order, None)?;
         let at = self.received_at.or(Some(wrong.received_at));
         Ok(Some(deposit::arrived(draft, amount, at, wrong.reference.clone())))
     }
+}
+
+/// Applies the `amount` by which a corrected transfer exceeds the wrong one. If that money is owed
+/// back, the buyer is told of a correction, because they made no further transfer.
+fn add_difference(draft: &mut Draft<'_>, order: Order, amount: i64) -> Arc<Order> {
+    if order.status == Status::PaymentPending || !draft.has(Feature::MailFacts) {
+        return deposit::allocate(draft, order, amount, Route::Transfers);
+    }
+    let owed = order.payment.owed();
+    let order = draft.quietly(|draft| deposit::allocate(draft, order, amount, Route::Transfers));
+    if order.payment.owed() > owed {
+        notify_of_change(draft, &order, OrderNotice::TransferReversed);
+    }
+    order
 }
 
 /// Recomputes when the order was paid from its remaining transfers, if the reversed transfer had
@@ -171,6 +188,7 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     refunds::trim(payment, position);
     if payment.amount_of(position) == 0 {
         payment.captures.pop();
+        payment.extra.surplus.take_if(|it| *it == position);
         payment.balance_mut().captures.retain(|it| *it != position);
     }
     if position == 0 {

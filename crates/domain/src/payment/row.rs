@@ -193,6 +193,9 @@ optional_fields! {
         pub comparison: Option<Box<Comparison>>,
         /// The bank transfers that staff have recorded. From level 5 on.
         pub balance: Option<Box<Balance>>,
+        /// The position of the capture that holds a surplus from `settlements`, until a refund by staff
+        /// has stood for it. From level 6 on.
+        pub surplus: Option<u32>,
     }
 }
 
@@ -394,6 +397,12 @@ impl Payment {
     /// Returns the money that has arrived by transfer for an order that is still unpaid.
     pub fn deposit(&self) -> i64 {
         self.extra.balance.as_ref().map_or(0, |it| it.deposit)
+    }
+
+    /// Returns the amount of a surplus from `settlements` that is still owed, and for which no refund
+    /// by staff has stood yet.
+    pub fn open_surplus(&self) -> Option<i64> {
+        self.extra.surplus.map(|capture| self.owed_of(capture)).filter(|owed| *owed > 0)
     }
 
     /// Returns the part of the total that staff have waived, and that the buyer has not paid since.

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use super::captures::{self, OUTSIDE};
 use super::checkout::require_address;
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
+use super::deposit::{self, Route};
 use super::events::{publish, publish_refund};
 use super::row::{Capture, PaymentStatus, Provider, RefundState};
 use super::state::{PROVIDER_REF_CHARS_MAX, release};
-use super::{deposit, refunds};
+use super::transfer_checks::require_price;
+use super::{level1, refunds};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::effect::rules as effect;
@@ -154,9 +156,11 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
             }
             require_address(&order)?;
             if status == Status::PaymentPending && draft.has(Feature::Balances) {
+                require_price(draft, &order)?;
                 let transfer =
                     deposit::arrived(draft, order.amount_missing(), None, reference.clone());
-                return Ok(order::done(deposit::receive(draft, order, transfer)));
+                let route = Route::of_settlements(draft);
+                return Ok(order::done(deposit::receive(draft, order, transfer, route)));
             }
             let amount = order.total;
             let reference = reference.as_deref().unwrap_or(OUTSIDE);
@@ -278,7 +282,8 @@ pub(super) fn capture(
     }
     // The money is late, a duplicate or the wrong amount, and its full refund was requested above.
     // An order that was still unpaid fails.
-    captures::announce_unwanted(draft, &mut order, amount);
+    let is_duplicate = provider.is_some() || !draft.has(Feature::CompleteEvents);
+    captures::announce_unwanted(draft, &mut order, amount, is_duplicate);
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }
 
@@ -322,33 +327,20 @@ fn decline(
 /// Marks the money owed on each capture that `went_back` selects as refunded, and publishes that.
 /// The payment counts as refunded once nothing more is owed.
 fn record_refunded(draft: &mut Draft<'_>, order: &mut Order, went_back: impl Fn(&Capture) -> bool) {
-    let owed = |capture: &Capture| capture.refund == RefundState::Pending;
-    if draft.level() >= Level::SECOND {
-        let captures = (0u32..).zip(&order.payment.captures);
-        let is_owed = |position, capture| owed(capture) || order.payment.owed_of(position) > 0;
-        let captures = captures.filter(|(at, capture)| is_owed(*at, capture) && went_back(capture));
-        let captures: Vec<u32> = captures.map(|(position, _)| position).collect();
-        let amount = refunds::confirm(draft, order, &captures);
-        if amount > 0 {
-            refunds::end_failure_review(order);
-            publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
-        }
-        return;
+    if draft.level() < Level::SECOND {
+        return level1::record_refunded(draft, order, went_back);
     }
-    let mut amount = 0i64;
-    let captures = order.payment.captures.iter_mut();
-    for capture in captures.filter(|capture| owed(capture) && went_back(capture)) {
-        capture.refund = RefundState::Done;
-        amount = amount.saturating_add(capture.amount);
+    let is_owed = |position, capture: &Capture| {
+        capture.refund == RefundState::Pending || order.payment.owed_of(position) > 0
+    };
+    let captures = (0u32..).zip(&order.payment.captures);
+    let captures = captures.filter(|(at, capture)| is_owed(*at, capture) && went_back(capture));
+    let captures: Vec<u32> = captures.map(|(position, _)| position).collect();
+    let amount = refunds::confirm(draft, order, &captures);
+    if amount > 0 {
+        refunds::end_failure_review(order);
+        publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
     }
-    if amount == 0 {
-        return;
-    }
-    let is_over = !order.payment.captures.iter().any(owed);
-    if is_over && order.payment.status == PaymentStatus::RefundPending {
-        order.payment.status = PaymentStatus::Refunded;
-    }
-    publish_refund(draft, order, PaymentEvent::Refunded, amount, None);
 }
 
 /// Records what staff found out about a payment: money was captured, the attempt in progress took

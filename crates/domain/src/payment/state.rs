@@ -2,6 +2,7 @@
 //! stays open.
 
 use super::events::{publish, publish_refund};
+use super::level1;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::version::Level;
@@ -9,7 +10,7 @@ use crate::order::row::{EndReason, Order};
 use crate::outcome::Refusal;
 use crate::payment::facts::{RefundReason, Review};
 use crate::payment::refunds::{self, NewRefund, adopt, derive_states, request};
-use crate::payment::row::{Payment, PaymentStatus, RefundState};
+use crate::payment::row::{Payment, PaymentStatus};
 
 /// The most characters in a provider's id for a payment or a capture.
 pub(crate) const PROVIDER_REF_CHARS_MAX: usize = 200;
@@ -55,34 +56,26 @@ pub(crate) fn refund(
     reason: RefundReason,
     note: Option<String>,
 ) {
-    if draft.level() >= Level::SECOND {
-        adopt(order);
-        let amount = order.payment.uncovered(0);
-        order.payment.extra.granted = 0;
-        request(draft, &mut order.payment, NewRefund { capture: 0, amount, reason, note });
-        derive_states(&mut order.payment, false);
-        if order.payment.captures.is_empty() {
-            // The order cost nothing.
-            order.payment.status = PaymentStatus::Canceled;
-        }
-        refunds::end_failure_review(order);
-        if order.reason == Some(EndReason::ByStaff) {
-            // By ending the order, staff have settled any review except that of a failed refund.
-            order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
-        }
-        if amount > 0 {
-            publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
-        }
-        return;
+    if draft.level() < Level::SECOND {
+        return level1::refund(draft, order);
     }
-    order.payment.status = PaymentStatus::RefundPending;
-    let mut amount = 0i64;
-    for capture in order.payment.captures.iter_mut().filter(|kept| kept.refund == RefundState::None)
-    {
-        capture.refund = RefundState::Pending;
-        amount = amount.saturating_add(capture.amount);
+    adopt(order);
+    let amount = order.payment.uncovered(0);
+    order.payment.extra.granted = 0;
+    request(draft, &mut order.payment, NewRefund { capture: 0, amount, reason, note });
+    derive_states(&mut order.payment, false);
+    if order.payment.captures.is_empty() {
+        // The order cost nothing.
+        order.payment.status = PaymentStatus::Canceled;
     }
-    publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
+    refunds::end_failure_review(order);
+    if order.reason == Some(EndReason::ByStaff) {
+        // By ending the order, staff have settled any review except that of a failed refund.
+        order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
+    }
+    if amount > 0 {
+        publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
+    }
 }
 
 /// Requests the partial refund `new` of an order's payment, and publishes it. If `is_for_units`, it

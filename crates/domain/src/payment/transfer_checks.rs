@@ -5,6 +5,7 @@ use super::refunds::REFUNDS_MAX;
 use super::transfer::TRANSFER_MS;
 use crate::draft::Draft;
 use crate::field;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
 use crate::order::row::Order;
@@ -14,6 +15,15 @@ use crate::outcome::Refusal;
 const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
 /// How far the clock of the sender may be ahead.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
+
+/// Refuses money for a free order, for which nobody was asked to pay. Below feature level 6, only some
+/// of the commands that record money have such a check, and they make it themselves.
+pub(super) fn require_price(draft: &Draft<'_>, order: &Order) -> Result<(), Refusal> {
+    if order.total == 0 && draft.has(Feature::CheckedTransfers) {
+        return Err(Refusal::OrderNotPayable { status: order.status });
+    }
+    Ok(())
+}
 
 /// Refuses a time of arrival that is more than a year ago, or more than a minute in the future.
 /// That minute allows for clock skew.

@@ -3,16 +3,12 @@
 use std::sync::Arc;
 
 use super::balance::Transfer;
-use super::captures::OUTSIDE;
 use super::checkout::require_address;
 use super::command::{TransferAdd, TransferRecord, TransferWaive};
-use super::refunds::REFUNDS_MAX;
-use super::settle::capture;
-use super::transfer_checks::{require_recent, require_room};
-use super::{deposit, reversal};
+use super::deposit::{self, Route};
+use super::transfer_checks::{require_price, require_recent, require_room};
+use super::{level4_transfers, reversal};
 use crate::draft::Draft;
-use crate::effect::row::OrderNotice;
-use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
@@ -67,7 +63,7 @@ impl Rule for TransferAdd {
         // Money for an ended order is owed back, unless staff ask to reinstate the order with it.
         match self.reinstate_as.filter(|_| order.status != Status::PaymentPending) {
             Some(id) => reinstate_and_pay(draft, order, id, transfer).map(done),
-            None => Ok(done(deposit::receive(draft, order, transfer))),
+            None => Ok(done(deposit::receive(draft, order, transfer, Route::Transfers))),
         }
     }
 }
@@ -95,7 +91,7 @@ fn reinstate_and_pay(
         return Err(differs(&ended, ended.total.saturating_sub(carried)));
     }
     let order = reinstate::place_with_money(draft, ended, id, &offers, earlier);
-    Ok(deposit::receive(draft, order, transfer))
+    Ok(deposit::receive(draft, order, transfer, Route::Transfers))
 }
 
 impl Rule for TransferWaive {
@@ -142,64 +138,21 @@ impl TransferRecord {
         mut order: Order,
         amount: i64,
     ) -> Result<Done, Refusal> {
+        require_price(draft, &order)?;
         field::require(amount <= Money::TOTAL_MAX, "/amount", "out_of_range")?;
         require_room(draft, &order, self.reference.as_deref())?;
         let transfer = deposit::arrived(draft, amount, self.received_at, self.reference.clone());
         let (rest, paid_at) = (order.amount_missing().saturating_sub(amount), transfer.received_at);
         if rest <= 0 {
             // The transfer covers all that was missing, so there is nothing to waive.
-            return Ok(done(deposit::receive(draft, order, transfer)));
+            let route = Route::of_settlements(draft);
+            return Ok(done(deposit::receive(draft, order, transfer, route)));
         }
         // Staff accept too little. That costs the shop as much as a refund, so the same limit
         // applies.
         require_within_limit(draft, actor, &order, rest)?;
         deposit::credit(&mut order, transfer);
         Ok(done(deposit::waive(draft, order, paid_at)))
-    }
-
-    /// Records a transfer by the rule of feature level 4: the whole amount becomes one capture,
-    /// which either pays the order or is owed back. If it is owed back, queues a mail to the buyer.
-    /// Refuses if the order has too many refunds, the bank reference is already recorded, or a
-    /// shortfall exceeds the actor's refund limit.
-    fn write_capture(
-        &self,
-        draft: &mut Draft<'_>,
-        actor: Actor,
-        mut order: Order,
-        amount: i64,
-    ) -> Result<Done, Refusal> {
-        if order.payment.extra.refunds.len() >= REFUNDS_MAX {
-            return Err(Refusal::TooManyRefunds);
-        }
-        let (name, pays) = (self.name(&order)?, order.status == Status::PaymentPending);
-        if pays {
-            // Staff accept this amount as full payment. A shortfall counts towards their refund
-            // limit.
-            require_within_limit(draft, actor, &order, order.total.saturating_sub(amount))?;
-            order.payment.extra.difference = amount.saturating_sub(order.total);
-        }
-        let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
-        if let Some(at) = self.received_at.map(|at| at.min(draft.now())) {
-            order.payment.extra.received.push((position, at));
-            order.extra.paid_at = if pays { Some(at) } else { order.paid_at() };
-        }
-        let done = capture(draft, order, None, &name, amount);
-        if let (Done::Order(order), false) = (&done, pays) {
-            notify_of_change(draft, order, OrderNotice::LateTransfer(position));
-        }
-        Ok(done)
-    }
-
-    /// Returns a unique name for the capture at feature level 4: the bank reference, or else a
-    /// generated name. Refuses a reference that the order already has.
-    fn name(&self, order: &Order) -> Result<String, Refusal> {
-        let is_new = |name: &str| order.payment.position_of(name).is_none();
-        match &self.reference {
-            Some(name) => field::require(is_new(name), "/reference", "already_recorded")
-                .map(|()| name.clone()),
-            None if is_new(OUTSIDE) => Ok(OUTSIDE.to_owned()),
-            None => Ok(format!("{OUTSIDE} {}", order.payment.captures.len().saturating_add(1))),
-        }
     }
 }
 
@@ -233,7 +186,7 @@ impl Rule for TransferRecord {
         if has_balances {
             self.write_balance(draft, actor, order, amount)
         } else {
-            self.write_capture(draft, actor, order, amount)
+            level4_transfers::record(self, draft, actor, order, amount)
         }
     }
 }

@@ -116,11 +116,10 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
     let Some(balance) = &order.payment.extra.balance else { return Vec::new() };
     let none = Balance::default();
     let earlier = before.and_then(|it| it.payment.extra.balance.as_deref()).unwrap_or(&none);
-    let changed = balance
-        .transfers
-        .iter()
-        .enumerate()
-        .filter(|(at, it)| earlier.transfers.get(*at) != Some(it));
+    let changed =
+        balance.transfers.iter().enumerate().filter(|(at, it)| {
+            earlier.transfers.get(*at).is_none_or(|was| was.status != it.status)
+        });
     let changed = changed.map(|(_, it)| {
         let of = |amount| correction(order, it.received_at, amount);
         match it.status {
@@ -149,7 +148,7 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
 /// country, so the money has to be there. Each pair has the date of its transfer, as a reversal
 /// does, so that they cancel out in every month.
 fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
-    if before.extra.tax_country == order.extra.tax_country {
+    if before.booked_country() == order.booked_country() {
         return Vec::new();
     }
     let transfers = before.payment.extra.balance.iter().flat_map(|it| it.standing());

@@ -37,7 +37,7 @@ impl Transaction {
             amount,
             tax: 0,
             currency: order.currency,
-            tax_country: order.extra.tax_country,
+            tax_country: order.booked_country(),
             provider: order.payment.capture(capture).and_then(|it| it.provider),
             is_test: order.is_test(),
             refund: None,

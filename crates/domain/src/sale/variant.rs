@@ -33,18 +33,21 @@ pub fn all_of(view: &dyn RowSource, parent: &Sale) -> Vec<Variant> {
 
 /// Returns the pool of a sale, with the balances and waitlist counts of its variants added.
 pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
-    variants.iter().fold(*own, |mut sum, Variant { pool, .. }| {
-        let (to, from) = (&mut sum.balances, pool.balances);
-        to.available = to.available.saturating_add(from.available);
-        to.held = to.held.saturating_add(from.held);
-        to.sold = to.sold.saturating_add(from.sold);
-        to.scrapped = to.scrapped.saturating_add(from.scrapped);
-        sum.waiting = sum.waiting.saturating_add(pool.waiting);
-        if sum.row.updated.revision < pool.row.updated.revision {
-            sum.row.updated = pool.row.updated;
-        }
-        sum
-    })
+    variants.iter().fold(*own, |sum, variant| add(sum, &variant.pool))
+}
+
+/// Adds the balances and the waitlist count of a variant's pool to those of `sum`.
+pub(crate) fn add(mut sum: Pool, pool: &Pool) -> Pool {
+    let (to, from) = (&mut sum.balances, pool.balances);
+    to.available = to.available.saturating_add(from.available);
+    to.held = to.held.saturating_add(from.held);
+    to.sold = to.sold.saturating_add(from.sold);
+    to.scrapped = to.scrapped.saturating_add(from.scrapped);
+    sum.waiting = sum.waiting.saturating_add(pool.waiting);
+    if sum.row.updated.revision < pool.row.updated.revision {
+        sum.row.updated = pool.row.updated;
+    }
+    sum
 }
 
 /// Returns a sale's variants with their stock, including this draft's writes.

@@ -37,10 +37,9 @@ impl Settings {
 impl SettingsExtra {
     /// Validates the additional settings, and returns an error for each field that is out of range.
     pub fn check(&self) -> Errors {
-        field::check().range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000).span(
-            "/external_transfer_seconds",
-            self.external_transfer_ms,
-            PAY_WITHIN_MS,
-        )
+        field::check()
+            .range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000)
+            .span("/external_transfer_seconds", self.external_transfer_ms, PAY_WITHIN_MS)
+            .span("/commit_within_seconds", self.commit_within_ms, PAY_WITHIN_MS)
     }
 }

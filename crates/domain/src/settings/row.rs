@@ -185,13 +185,24 @@ optional_fields! {
         /// Whether admins have turned the daily mail off.
         #[since(DailyMail)]
         pub is_daily_mail_off: bool,
+        /// How long a short hold lasts; `None` for [`COMMIT_WITHIN_DEFAULT_MS`].
+        #[since(ShortHolds)]
+        pub commit_within_ms: Option<i64>,
     }
 }
 
 /// The default of `buyer_mails_per_day`.
 pub const BUYER_MAILS_DEFAULT: u32 = 20;
 
+/// The default length of a short hold.
+pub const COMMIT_WITHIN_DEFAULT_MS: i64 = 30 * MINUTE;
+
 impl SettingsExtra {
+    /// Returns how long a short hold lasts: `commit_within_ms`, or its default.
+    pub fn short_hold_ms(&self) -> i64 {
+        self.commit_within_ms.unwrap_or(COMMIT_WITHIN_DEFAULT_MS)
+    }
+
     /// Returns the daily limit on mails that a buyer can trigger: `buyer_mails_per_day`, or its
     /// default.
     pub fn buyer_mails_max(&self) -> u32 {

@@ -1,5 +1,6 @@
 //! The shop's public profile, with its shipping rules, its tax rate and the versions of its terms.
 
+pub mod agreed;
 pub mod command;
 mod former;
 pub mod row;

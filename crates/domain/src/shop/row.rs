@@ -84,6 +84,9 @@ optional_fields! {
         /// How long a parcel takes, in the shop's own words.
         #[since(Reservations)]
         pub delivery_time: Option<String>,
+        /// Whether new addresses, orders and waitlist entries need a phone number.
+        #[since(RequiredPhone)]
+        pub phone_required: bool,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::agreed;
 use super::command::ShopUpdate;
 use super::row::{
     FormerSeller, LINKS_MAX, NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX,
@@ -72,6 +73,7 @@ impl Rule for ShopUpdate {
             notify_admins(draft, AdminNotice::PaymentInstructionsChanged, &[]);
         }
         FormerSeller::keep(draft, profile, &self.profile);
+        agreed::keep_former(draft, profile, &self.profile);
         let shop = draft.put(Shop { profile: self.profile.clone(), last_terms, row });
         draft.publish(Event::ShopChanged);
         Ok(Done::Shop(shop))

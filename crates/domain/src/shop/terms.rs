@@ -1,9 +1,9 @@
-//! Every version of the shop's terms, so that it can show what a buyer accepted.
+//! Every version of the shop's terms and promises, so that it can show what a buyer accepted.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::row::{Row, TableId};
-use crate::kernel::value::Stamp;
+use crate::kernel::value::{Revision, Stamp};
 use crate::kernel::version::Versioned;
 
 /// One version. It never changes.
@@ -26,5 +26,30 @@ impl Row for Terms {
 
     fn key(&self) -> u64 {
         self.version
+    }
+}
+
+/// What the profile promised to buyers before one of these texts was changed. From level 6 on.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct FormerPromises {
+    /// The log entry that replaced them.
+    pub until: Revision,
+    /// Whether the shop had terms. Their text is in [`Terms`].
+    pub has_terms: bool,
+    /// The returns policy.
+    pub returns: Option<String>,
+    /// The delivery time.
+    pub delivery_time: Option<String>,
+}
+
+impl Versioned for FormerPromises {}
+
+impl Row for FormerPromises {
+    const TABLE: TableId = TableId(150);
+    const NAME: &'static str = "former_promises";
+    type Key = Revision;
+
+    fn key(&self) -> Revision {
+        self.until
     }
 }

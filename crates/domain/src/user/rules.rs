@@ -23,7 +23,7 @@ use crate::kernel::id::UserId;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed, Stamp};
 use crate::kernel::version::Level;
 use crate::keyring::rules::require_email_key;
-use crate::order::unpaid;
+use crate::order::{customer, unpaid};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, may, user};
 use crate::reminder::rules as reminder;
@@ -289,6 +289,7 @@ fn manage(draft: &mut Draft<'_>, command: &UserManage, actor: Actor) -> Result<D
     }
     let next = if is_blocked_now {
         places::mark_customer_blocked(draft, command.id);
+        customer::end_reservations(draft, command.id);
         session::close_all(draft, command.id, None);
         User { role, status, ..next_epoch(&user, draft) }
     } else {
@@ -344,6 +345,7 @@ fn erase(draft: &mut Draft<'_>, command: UserErase, actor: Actor) -> Result<Done
     wishlist::clear(draft, command.id);
     waitlist::forget(draft, command.id);
     reminder::forget(draft, command.id);
+    customer::erase_references(draft, command.id);
     draft.put(User {
         role: Role::Customer,
         status: UserStatus::Erased,

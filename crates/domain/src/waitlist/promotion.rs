@@ -285,9 +285,9 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
         pass: Pass { access_code: entry.access_code, claim: None },
     };
     let place = places::of_entry(draft, entry).map(|it| it.place);
-    let is_reservation = queue::is_reserving(draft, entry.id);
+    let start = queue::start_of(draft, entry);
     let create_order = |draft: &mut Draft<'_>, command: &OrderCreate| {
-        create::create_at(draft, entry.customer, command, Source::Waitlist, place, is_reservation)
+        create::create_at(draft, entry.customer, command, Source::Waitlist, place, start)
     };
     let mut created = create_order(draft, &command);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));

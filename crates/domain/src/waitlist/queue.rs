@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::heads::head;
 use super::heads::size_max;
 use super::row::{EntryEnd, EntryStatus, WaitingByTicket, WaitlistByCustomer, WaitlistEntry};
-use super::row::{EntryRemoval, ReservingEntry};
+use super::row::{EntryRemoval, ReservingEntry, ShortHoldEntry};
 use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
@@ -24,6 +24,7 @@ use crate::kernel::row::REVISIONS;
 use crate::kernel::value::WAITLIST_ENTRIES_MAX;
 use crate::mailing::people;
 use crate::order::row::{Line, Order};
+use crate::order::short_hold::{Start, TURN_HOLD_MS};
 use crate::product::row::Product;
 use crate::sale::row::Sale;
 use crate::shop::row::ShippingRule;
@@ -130,10 +131,24 @@ pub(crate) fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry, order: &Orde
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
-/// Returns whether a waitlist entry becomes a reservation (an order that does not bind its buyer
-/// yet) when it is served.
-pub(super) fn is_reserving(draft: &mut Draft<'_>, entry: WaitlistEntryId) -> bool {
+/// Returns how the order of a waitlist entry begins when it is served. An entry of a draw gets no
+/// short hold, because the draw has announced the time to pay.
+pub(super) fn start_of(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Start {
+    if !is_reserving(draft, entry.id) {
+        Start::Binding
+    } else if entry.lot.is_none() && asks_for_short_hold(draft, entry.id) {
+        Start::ShortHold(TURN_HOLD_MS)
+    } else {
+        Start::Reserved
+    }
+}
+
+fn is_reserving(draft: &mut Draft<'_>, entry: WaitlistEntryId) -> bool {
     draft.has(Feature::Reservations) && draft.get::<ReservingEntry>(entry).is_some()
+}
+
+fn asks_for_short_hold(draft: &mut Draft<'_>, entry: WaitlistEntryId) -> bool {
+    draft.has(Feature::ShortHolds) && draft.get::<ShortHoldEntry>(entry).is_some()
 }
 
 fn finish(
@@ -156,6 +171,9 @@ fn finish(
     }
     if is_reserving(draft, entry.id) {
         draft.delete::<ReservingEntry>(entry.id);
+        if asks_for_short_hold(draft, entry.id) {
+            draft.delete::<ShortHoldEntry>(entry.id);
+        }
     }
     let (order, reason) = (end.ok(), end.err());
     let entry = draft.put(WaitlistEntry {

@@ -254,3 +254,22 @@ impl Row for ReservingEntry {
         self.entry
     }
 }
+
+/// Marks a [`ReservingEntry`] whose reservation is to be a short hold. From level 6 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ShortHoldEntry {
+    /// The entry.
+    pub entry: WaitlistEntryId,
+}
+
+impl Versioned for ShortHoldEntry {}
+
+impl Row for ShortHoldEntry {
+    const TABLE: TableId = TableId(149);
+    const NAME: &'static str = "short_hold_entries";
+    type Key = WaitlistEntryId;
+
+    fn key(&self) -> WaitlistEntryId {
+        self.entry
+    }
+}

@@ -13,6 +13,7 @@ use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
 use crate::order::row::Source;
+use crate::order::short_hold::Start;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
@@ -69,7 +70,7 @@ impl Rule for WishlistOrder {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        order(draft, user(actor)?, self, false)
+        order(draft, user(actor)?, self, Start::Binding)
     }
 }
 
@@ -114,7 +115,7 @@ pub(crate) fn order(
     draft: &mut Draft<'_>,
     customer: UserId,
     command: &WishlistOrder,
-    is_reservation: bool,
+    start: Start,
 ) -> Result<Done, Refusal> {
     let lines = lines(draft, customer);
     if lines.is_empty() {
@@ -123,7 +124,7 @@ pub(crate) fn order(
     field::require(lines.len() <= LINES_MAX, "/wishlist", "too_long")?;
     let WishlistOrder { id, address, expected_total, pass } = command.clone();
     let command = OrderCreate { id, lines, address, expected_total, pass };
-    create::create_at(draft, customer, &command, Source::Wishlist, None, is_reservation)
+    create::create_at(draft, customer, &command, Source::Wishlist, None, start)
 }
 
 /// Returns the lines for an order of the whole list, in the order in which they were added, and at

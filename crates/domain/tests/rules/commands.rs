@@ -330,6 +330,9 @@ fn commands_of_a_later_release_are_not_decoded() {
         "AddressExport",
         "ReturnReceive",
         "VariantCreate",
+        "OrderReserve",
+        "WishlistReserve",
+        "WaitlistReserve",
     ];
     for (tag, name) in Action::ALL {
         let later = if with_two_versions.contains(name) { 3 } else { 2 };

@@ -359,6 +359,26 @@ fn every_command_of_staff_is_classified() {
         "",
     );
 
+    let mut drop = drawn();
+    let order = drop.won(0);
+    let (id, customer_id) = (order.id, order.customer);
+    drop.shop.pay(id.get());
+    tried.is(&mut drop, Action::OrdersPack(OrdersPack { ids: vec![id] }), "");
+    drop.shop.done(customer(customer_id.get()), Action::CancellationAsk(CancellationAsk { id }));
+    tried.is(
+        &mut drop,
+        Action::CancellationReject(CancellationReject { id, reason: "No.".into() }),
+        "order",
+    );
+    tried.is(&mut drop, Action::OrderUnpack(OrderUnpack { id }), "");
+    drop.shop.done(STAFF, ship(id));
+    let address = ShipTo::Sent(Sealed(vec![8; 40]));
+    let redirect =
+        OrderRedirect(OrderAddressSet { id, customer: customer_id, address, previous: None });
+    tried.is(&mut drop, Action::OrderRedirect(redirect), "order");
+    let at = Millis::new(drop.shop.now);
+    tried.is(&mut drop, Action::OrderDeliverAt(OrderDeliverAt { id, at }), "");
+
     let listed = [APART, OF_MONEY, ELSEWHERE].into_iter().flat_map(str::split_whitespace);
     let known: BTreeSet<_> = tried.0.into_iter().chain(listed).collect();
     let of_staff = samples::all_actions()

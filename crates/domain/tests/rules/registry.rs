@@ -11,6 +11,7 @@ use firstcome_domain::command::ProductCreate;
 use firstcome_domain::command::ShipTo;
 use firstcome_domain::command::WaitlistJoin;
 use firstcome_domain::command::*;
+use firstcome_domain::effect::row::{Effect, Mail, Notice, OrderNotice, Work};
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::journal::row::Retention;
@@ -20,8 +21,10 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
 use firstcome_domain::mailing::Audience;
 use firstcome_domain::mailing::row::{MailingQuota, Recipient};
+use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::payment::facts::DisputeStatus;
+use firstcome_domain::payment::row::Payment;
 use firstcome_domain::person::row::PersonCharge;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::product::ProductImage;
@@ -236,6 +239,20 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(point);
     memory.put(stale);
     memory.put(key_copy);
+    let order = memory.orders().next().unwrap().clone();
+    let mut awaited = Order { id: oid(83), status: Status::PaymentPending, ..order.clone() };
+    (awaited.pay_by, awaited.extra.is_transfer_asked) = (Some(until), true);
+    awaited.payment = Payment::default();
+    memory.put(awaited);
+    let notice =
+        Notice::OrderChanged { order: order.id, change: OrderNotice::CancellationRequested };
+    let mail = memory.all::<Effect>().next().unwrap().clone();
+    let work = Work::Mail(Mail::Notice { user, notice });
+    memory.put(Effect { id: EffectId::new(83), work, failed: false, ..mail });
+    let (mailed, entry, promises) = firstcome_testing::samples::level_6_order_rows(order);
+    memory.put(mailed);
+    memory.put(entry);
+    memory.put(promises);
 }
 
 /// Every row of one table.

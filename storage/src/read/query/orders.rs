@@ -51,6 +51,8 @@ pub struct OrderFilter {
     pub has_parcel: Option<bool>,
     /// Whose parcel has to wait beyond this day, or does not.
     pub pre_order: Option<(bool, Date)>,
+    /// Mere reservations, or all other orders.
+    pub is_reservation: Option<bool>,
     /// Listed for staff for one of these reasons.
     pub concerns: Option<&'static [Concern]>,
     /// Placed later than this ticket.
@@ -69,6 +71,7 @@ impl OrderFilter {
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
             && self.has_parcel.is_none_or(|wanted| order.has_parcel_here() == wanted)
             && self.pre_order.is_none_or(|(wanted, day)| order.is_pre_order_on(day) == wanted)
+            && self.is_reservation.is_none_or(|wanted| order.is_uncommitted() == wanted)
             && self.concerns.is_none_or(|wanted| order.concerns().any(|it| wanted.contains(&it)))
             && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)
             && self.placed_after.is_none_or(|at| order.ticket.now > at)

@@ -132,6 +132,7 @@ fn every_outcome_and_every_fact_is_on_record() {
             level3::order_events(),
             level4::order_events(),
             level5::order_events(),
+            level6::order_events(),
         ]
         .concat(),
     );
@@ -141,6 +142,7 @@ fn every_outcome_and_every_fact_is_on_record() {
             level3::order_notices(),
             level4::order_notices(),
             level5::order_notices(),
+            level6::order_notices(),
         ]
         .concat(),
     );

@@ -334,6 +334,8 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         show_customers: _,
         buyer_mails_per_day: _,
         is_daily_mail_off: _,
+        // The entries of a draw get no short hold.
+        commit_within_ms: _,
         code_login,
         is_checkout_external,
         adds_external_tax,

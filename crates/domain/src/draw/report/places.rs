@@ -167,6 +167,16 @@ pub(crate) fn note_withdrawal_by_staff(draft: &mut Draft<'_>, line: &Line, remov
     }
 }
 
+/// Records an intervention in each draw in which this unshipped order was won, because staff did not
+/// let its buyer give up units that the next entrant would have got.
+pub(crate) fn note_refusal_to_release(draft: &mut Draft<'_>, order: &Order) {
+    for line in &order.lines {
+        if let Some(place) = of_line(draft, line) {
+            act_writes::record(draft, place.sale, ActKind::Order);
+        }
+    }
+}
+
 /// For each line of the order that was won in a draw, adds `change` to that draw's count of places
 /// whose order was closed in the external shop.
 pub(crate) fn count_closed_elsewhere(draft: &mut Draft<'_>, order: &Order, change: i32) {

@@ -1,89 +1,49 @@
-//! The rule for a report of the seller's other shop.
-//!
-//! From level 5 on, [`compare`] decides what follows. The rest of this file is the frozen rule of level 4,
-//! which only follows the transitions that it expects.
+//! The frozen rule of feature level 4 for a report of the seller's other shop. It only follows the
+//! transitions that it expects.
 
 use super::command::LinkReport;
-use super::compare;
 use super::facts::Review;
 use super::link::{Ending, External, ExternalOrderState, LinkCall, LinkState, PaymentLink, Phase};
 use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
-use super::state::PROVIDER_REF_CHARS_MAX;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
-use crate::kernel::actor::Actor;
-use crate::kernel::feature::Feature;
-use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
-use crate::kernel::version::Level;
-use crate::order::lifecycle::{self, done, load};
+use crate::order::lifecycle::{self, done};
 use crate::order::row::{Order, Status};
 use crate::order::unpaid_end;
 use crate::outcome::{Done, Refusal};
-use crate::permission::Needs;
-use crate::rule::{Rule, Touch};
 
-impl Rule for LinkReport {
-    const SINCE: Level = Feature::OtherShop.level();
-
-    fn since(&self) -> Level {
-        let is_new = self.call == LinkCall::Release || self.seen.state == LinkState::OnHold;
-        Self::SINCE.max(Feature::ComparedStates.level_if(is_new))
-    }
-
-    fn needs(&self) -> Needs {
-        Needs::Node
-    }
-
-    fn touches(&self) -> Vec<Touch> {
-        vec![Touch::Order(self.order)]
-    }
-
-    fn sealed(&self) -> Option<&Sealed> {
-        self.url.as_ref()
-    }
-
-    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let ExternalOrderState { reference, number, shop, .. } = &self.seen;
-        let fits = |text: &String| text.chars().count() <= PROVIDER_REF_CHARS_MAX;
-        let has_room = self.url.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
-        field::require(
-            fits(reference) && number.iter().chain(shop).all(fits) && has_room,
-            "/seen",
-            "too_long",
-        )?;
-        let mut order = load(draft, self.order)?;
-        let external = order.payment.extra.external.clone();
-        let mut external = external.ok_or_else(|| field::invalid("/order", "invalid"))?;
-        if draft.has(Feature::ComparedStates) {
-            return compare::apply(draft, order, self).map(done);
+/// Applies a report to an order, whose links are `external`.
+pub(super) fn apply(
+    draft: &mut Draft<'_>,
+    mut order: Order,
+    mut external: Box<External>,
+    report: &LinkReport,
+) -> Result<Done, Refusal> {
+    let effect = follow(draft, &order, &mut external, report)?;
+    external.open_next();
+    let ending = external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid));
+    order.payment.extra.external = Some(external);
+    Ok(done(match (effect, ending) {
+        (Effect::Pay, _) => pay(draft, order),
+        (Effect::Confirm, _) => lifecycle::transition(draft, order, Status::Confirmed),
+        (Effect::Cancel, _) => unpaid_end::end(draft, order, Ending::ByStaff { restock: true }),
+        (Effect::Review(review), _) => {
+            order.payment.extra.review = Some(review);
+            if review == Review::PaidLate {
+                notify_of_change(draft, &order, OrderNotice::PaidLate);
+            }
+            draft.put(order)
         }
-        let effect = follow(draft, &order, &mut external, self)?;
-        external.open_next();
-        let ending =
-            external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid));
-        order.payment.extra.external = Some(external);
-        Ok(done(match (effect, ending) {
-            (Effect::Pay, _) => pay(draft, order),
-            (Effect::Confirm, _) => lifecycle::transition(draft, order, Status::Confirmed),
-            (Effect::Cancel, _) => unpaid_end::end(draft, order, Ending::ByStaff { restock: true }),
-            (Effect::Review(review), _) => {
-                order.payment.extra.review = Some(review);
-                if review == Review::PaidLate {
-                    notify_of_change(draft, &order, OrderNotice::PaidLate);
-                }
-                draft.put(order)
-            }
-            (Effect::Refunded, _) => {
-                order.payment.extra.review.take_if(|it| *it == Review::PaidLate);
-                put_if_changed(draft, order)
-            }
-            (Effect::None, Some(ending)) => unpaid_end::end(draft, order, ending),
-            (Effect::None, None) => put_if_changed(draft, order),
-        }))
-    }
+        (Effect::Refunded, _) => {
+            order.payment.extra.review.take_if(|it| *it == Review::PaidLate);
+            put_if_changed(draft, order)
+        }
+        (Effect::None, Some(ending)) => unpaid_end::end(draft, order, ending),
+        (Effect::None, None) => put_if_changed(draft, order),
+    }))
 }
 
 /// What a report does to the order.
@@ -97,7 +57,7 @@ enum Effect {
     Refunded,
 }
 
-/// Updates a payment link from the external shop's report by the rule of feature level 4, and
+/// Updates a payment link from the external shop's report, and
 /// returns what must happen to the order. Refuses an unknown link. Ignores the report of a call
 /// that is no longer the current one, unless it reveals a new link or a payment and the link is not
 /// already known to have taken money.

@@ -1,0 +1,103 @@
+//! Keeps the mails about an order true, however late they are sent. From level 6 on.
+//!
+//! Each such mail gets a copy of the order as its decision left it, and waits until the earlier mails
+//! about that order have left or failed. Both follow from the rows that a decision has written, so no
+//! rule can forget them.
+//!
+//! The notices of a mailing are composed from the current order. They need no copy, and no other mail
+//! waits for them, because the mailing's pace may delay them for a long time.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::queue::BEHIND;
+use super::row::{Effect, Mail, MailedOrder, MailsByOrder, Notice, Work};
+use crate::draft::Draft;
+use crate::extension::lazy;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{EffectId, OrderId};
+use crate::kernel::row::REVISIONS;
+use crate::mailing::row::{Content, Mailing, MailingMail};
+use crate::order::row::Order;
+use crate::view::View as _;
+
+/// How many of an order's unsent mails are examined, oldest first. Any later one is behind these.
+const EXAMINED_MAX: usize = 64;
+
+/// Updates the copies and the sequence of the order mails that this decision has queued, ended or
+/// queued again.
+pub(crate) fn follow(draft: &mut Draft<'_>) {
+    let changed = draft.written::<Effect>().filter(|(before, now)| {
+        now.order().is_some() && before.is_none_or(|it| it.failed != now.failed)
+    });
+    let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
+    let gone: Vec<_> =
+        draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
+    if (changed.is_empty() && gone.is_empty()) || !draft.has(Feature::MailFacts) {
+        return;
+    }
+    for (id, _) in &gone {
+        if draft.get::<MailedOrder>(*id).is_some() {
+            draft.delete::<MailedOrder>(*id);
+        }
+    }
+    for (is_new, mail) in changed.iter().filter(|(_, it)| !it.failed && mailing_of(it).is_none()) {
+        if *is_new {
+            copy_order(draft, mail);
+        } else if let Some(copy) = draft.get::<MailedOrder>(mail.id) {
+            draft.put(MailedOrder { is_resent: true, ..Arc::unwrap_or_clone(copy) });
+        }
+    }
+    let orders = changed.iter().filter_map(|(_, it)| it.order()).chain(gone.iter().map(|it| it.1));
+    for order in orders.collect::<BTreeSet<_>>() {
+        let new = changed.iter().filter(|(is_new, it)| *is_new && it.order() == Some(order));
+        sequence(draft, order, new.map(|(_, it)| it.id).collect());
+    }
+}
+
+/// Stores a copy of the order that a new mail is about. The copy leaves out what no mail shows, and
+/// what an erasure or a rotation of keys would otherwise have to reach.
+fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
+    let Some(order) = mail.order().and_then(|id| draft.get::<Order>(id)) else { return };
+    let mut order = lazy::extended(draft.base(), &order).unwrap_or_else(|| (*order).clone());
+    (order.payment.method, order.payment.to_void) = (None, None);
+    for link in order.payment.extra.external.iter_mut().flat_map(|it| &mut it.links) {
+        link.url = None;
+    }
+    order.payment.forget_references();
+    draft.put(MailedOrder { mail: mail.id, order, is_resent: false });
+}
+
+/// Lets the first unsent mail about an order go, and puts the `new` mails behind the earlier ones. A
+/// mail that was let go is never held again, since the worker may be sending it.
+fn sequence(draft: &mut Draft<'_>, order: OrderId, new: BTreeSet<EffectId>) {
+    let first = (order, REVISIONS.0, EffectId::new(0));
+    let last = (order, REVISIONS.1, EffectId::new(u128::MAX));
+    let stored = draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX);
+    let mut is_behind = false;
+    for (id, is_new) in
+        stored.into_iter().map(|key| (key.2, false)).chain(new.into_iter().map(|id| (id, true)))
+    {
+        let Some(mail) = draft.get::<Effect>(id).filter(|it| !it.failed) else { continue };
+        let is_mailing = mailing_of(&mail).is_some();
+        if is_new && is_behind && !is_message(draft, &mail) {
+            draft.put(Effect { last_code: Some(BEHIND.to_owned()), ..(*mail).clone() });
+        } else if mail.is_behind() && !is_behind {
+            draft.put(Effect { last_code: None, ..(*mail).clone() });
+        }
+        is_behind |= !is_mailing;
+    }
+}
+
+const fn mailing_of(mail: &Effect) -> Option<MailingMail> {
+    match mail.work {
+        Work::Mail(Mail::Notice { notice: Notice::Mailing(it), .. }) => Some(it),
+        Work::Mail(_) | Work::Payment(_) => None,
+    }
+}
+
+/// Returns whether the mail is a message that staff wrote. It says nothing about the order's state.
+fn is_message(draft: &mut Draft<'_>, mail: &Effect) -> bool {
+    let mailing = mailing_of(mail).and_then(|it| draft.get::<Mailing>(it.mailing));
+    mailing.is_some_and(|it| matches!(it.content, Content::Message { .. }))
+}

@@ -1,0 +1,30 @@
+//! Whether an order is being packed. From level 6 on.
+
+use super::row::Labels;
+use crate::kernel::date::Date;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Millis;
+use crate::order::row::{Order, Status};
+use crate::shop::zone::ZoneOffsets;
+use crate::view::{RowSource, View as _};
+
+/// Returns since when a paid, unshipped order is being packed: staff marked it, or exported it for the
+/// courier when it was due. Returns `None` if neither happened since they last removed the mark.
+pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
+    if !has_parcel_to_pack(order) || !view.level().has(Feature::Packing) {
+        return None;
+    }
+    let exported_at = || view.get::<Labels>(())?.exported_at(order);
+    order.extra.packed_at.or_else(|| exported_at().filter(|at| is_due(view, order, *at)))
+}
+
+/// Returns whether the order is paid, and this shop has yet to send its parcel.
+pub(crate) fn has_parcel_to_pack(order: &Order) -> bool {
+    order.status == Status::Paid && order.has_parcel_here()
+}
+
+/// Returns whether the order may be shipped on the day that `at` falls on in the shop's time zone.
+pub(crate) fn is_due(view: &dyn RowSource, order: &Order, at: Millis) -> bool {
+    let offset_ms = || view.get::<ZoneOffsets>(()).map_or(0, |it| it.offset_ms(at));
+    order.ships_from().is_none_or(|first| first <= Date::of(at.plus(offset_ms())))
+}

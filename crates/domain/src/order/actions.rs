@@ -1,0 +1,375 @@
+//! What a buyer or a member of staff can do with an order now.
+//!
+//! No guard is repeated here. Each action has a few sample commands, which the rules decide on a draft
+//! that is then thrown away. An action is possible if one of them is accepted and changes the order.
+
+use super::command::{
+    CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderConfirm, OrderDeliver,
+    OrderExchange, OrderRedirect, OrderRefund, OrderReinstate, OrderReturn, OrderShip, OrderUnpack,
+    OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine, RequestedLine, ReturnReceive,
+    ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalDecide, WithdrawalRecord,
+};
+use super::reservation::OrderCommit;
+use super::row::{Order, Status};
+use crate::command::Action;
+use crate::draft::Draft;
+use crate::extension::command::{ExtensionTarget, OrderExtend};
+use crate::extension::row::ExtensionLength;
+use crate::kernel::actor::Actor;
+use crate::kernel::id::OrderId;
+use crate::kernel::value::{CountryCode, Sealed, Stamp};
+use crate::label::packed_at;
+use crate::payment::command::{
+    PaymentSelect, PaymentSettle, Settlement, TransferAdd, TransferRecord, TransferReverse,
+    TransferWaive,
+};
+use crate::payment::elsewhere;
+use crate::payment::row::Provider;
+use crate::product::row::Product;
+use crate::session::rules as session;
+use crate::stock::row::PoolId;
+use crate::view::{RowSource, View as _};
+use crate::waitlist::promotion;
+use crate::{permission, sweep};
+
+macro_rules! actions {
+    ($($(#[doc = $doc:literal])* $name:ident = $word:literal,)*) => {
+        /// Something that a person can do with an order.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        pub enum OrderAction {$($(#[doc = $doc])* $name,)*}
+
+        impl OrderAction {
+            /// Every action.
+            pub const ALL: &[Self] = &[$(Self::$name),*];
+
+            /// Returns the string that stands for this variant in the API.
+            pub const fn as_str(self) -> &'static str {
+                match self {$(Self::$name => $word,)*}
+            }
+        }
+    };
+}
+
+actions! {
+    /// The buyer commits to a reservation.
+    Commit = "commit",
+    /// The buyer selects a payment method.
+    Pay = "pay",
+    /// Set or change the address before shipping.
+    SetAddress = "set_address",
+    /// Cancel it at once.
+    Cancel = "cancel",
+    /// The buyer asks staff to cancel an order that is being packed.
+    RequestCancellation = "request_cancellation",
+    /// Declare a withdrawal from the contract, or record the buyer's.
+    Withdraw = "withdraw",
+    /// The buyer requests a return.
+    Return = "return",
+    /// The buyer takes that request back.
+    WithdrawReturn = "withdraw_return",
+    /// The buyer confirms that it has arrived.
+    Confirm = "confirm",
+    /// Staff mark it as paid.
+    Settle = "settle",
+    /// Staff record money that has arrived.
+    RecordTransfer = "record_transfer",
+    /// Staff reverse or correct a transfer.
+    ReverseTransfer = "reverse_transfer",
+    /// Staff waive the missing amount.
+    Waive = "waive",
+    /// Staff give more time to pay.
+    Extend = "extend",
+    /// Staff exchange units for another variant.
+    Exchange = "exchange",
+    /// Staff mark it as being packed.
+    Pack = "pack",
+    /// Staff remove that mark.
+    Unpack = "unpack",
+    /// Staff mark it as shipped.
+    Ship = "ship",
+    /// Staff correct its tracking number or carrier.
+    CorrectShipment = "correct_shipment",
+    /// Staff give an undeliverable parcel a new address.
+    Redirect = "redirect",
+    /// Staff mark it as delivered or handed over.
+    Deliver = "deliver",
+    /// Staff refund money or units.
+    Refund = "refund",
+    /// Staff record that a return has arrived.
+    ReceiveReturn = "receive_return",
+    /// Staff reject a return.
+    RejectReturn = "reject_return",
+    /// Staff decide about a withdrawal.
+    DecideWithdrawal = "decide_withdrawal",
+    /// Staff reject a request to cancel.
+    RejectCancellation = "reject_cancellation",
+    /// Staff place an ended order again.
+    Reinstate = "reinstate",
+    /// Staff take it off the list of orders that need attention.
+    Acknowledge = "acknowledge",
+}
+
+/// Through which routes an order is read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Reader {
+    /// Those of its customer.
+    Buyer,
+    /// Those of staff.
+    Staff,
+}
+
+/// Returns the actions on an order that the rules would accept from `actor` in a log entry with this
+/// `stamp`, given suitable values. An action that would change nothing is left out.
+pub fn possible(
+    view: &dyn RowSource,
+    order: &Order,
+    reader: Reader,
+    actor: Actor,
+    stamp: Stamp,
+) -> Vec<OrderAction> {
+    let Ok(actor) = session::resolve(&mut Draft::new(view, stamp), actor) else {
+        return Vec::new();
+    };
+    let is_possible = |action: &OrderAction| {
+        let samples = match reader {
+            Reader::Buyer => buyer_samples(view, order, *action),
+            Reader::Staff => staff_samples(view, order, *action, stamp),
+        };
+        // Selecting the same payment method again changes nothing, but lets the buyer pay.
+        let must_change = *action != OrderAction::Pay;
+        let mut changes = samples.iter().filter_map(|it| try_out(view, order.id, actor, it, stamp));
+        changes.any(|is_changed| is_changed || !must_change)
+    };
+    OrderAction::ALL.iter().copied().filter(is_possible).collect()
+}
+
+/// Decides a command about the order `id` without keeping the result. Returns whether it changed the
+/// order, or `None` if it was refused.
+fn try_out(
+    view: &dyn RowSource,
+    id: OrderId,
+    actor: Actor,
+    action: &Action,
+    stamp: Stamp,
+) -> Option<bool> {
+    let mut draft = Draft::new(view, stamp);
+    if action.since() > draft.level() || !permission::allows(actor, action.needs()) {
+        return None;
+    }
+    let touches = action.touches();
+    // If timers remain to be run, the sender of a real command is asked to retry, and then succeeds.
+    let _is_current = sweep::catch_up(&mut draft, actor, &touches);
+    promotion::run(&mut draft);
+    draft.act_as(actor);
+    let before = draft.get::<Order>(id)?;
+    elsewhere::refuse(&mut draft, actor, action, &touches).ok()?;
+    action.decide(&mut draft, actor).ok()?;
+    let after = draft.get::<Order>(id)?;
+    Some(Order { row: before.row, ..(*after).clone() } != *before)
+}
+
+/// Returns the commands that stand for an action of the buyer. There are none for an action of staff.
+#[expect(clippy::wildcard_enum_match_arm, reason = "`staff_samples` names every action")]
+fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Vec<Action> {
+    let id = order.id;
+    match action {
+        OrderAction::Commit => vec![Action::OrderCommit(OrderCommit { id, expected_total: None })],
+        OrderAction::Pay if order.total > 0 => {
+            let selected = order.payment.method.iter().map(|it| (it.provider, it.two_phase));
+            let methods = selected.chain([(Provider::Sandbox, false), (Provider::External, false)]);
+            let select = |(provider, two_phase)| {
+                Action::PaymentSelect(PaymentSelect {
+                    order: id,
+                    provider,
+                    two_phase,
+                    reference: None,
+                })
+            };
+            methods.map(select).collect()
+        }
+        OrderAction::SetAddress => {
+            new_addresses(view, order).map(Action::OrderAddressSet).collect()
+        }
+        OrderAction::Cancel => vec![Action::OrderCancel(OrderCancel { id })],
+        OrderAction::RequestCancellation if packed_at(view, order).is_some() => {
+            vec![Action::CancellationAsk(CancellationAsk { id })]
+        }
+        OrderAction::Withdraw => vec![Action::OrderWithdraw(statement(id, Vec::new()))],
+        OrderAction::Return => vec![Action::OrderReturn(OrderReturn { id })],
+        OrderAction::WithdrawReturn => vec![Action::ReturnWithdraw(ReturnWithdraw { id })],
+        OrderAction::Confirm => vec![Action::OrderConfirm(OrderConfirm { id })],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the commands that stand for an action of staff. Where a limit may refuse the whole order,
+/// there are samples for its smallest parts too.
+fn staff_samples(
+    view: &dyn RowSource,
+    order: &Order,
+    action: OrderAction,
+    stamp: Stamp,
+) -> Vec<Action> {
+    let (id, is_paid) = (order.id, order.status == Status::Paid);
+    let units = || order.lines.iter().map(|it| RequestedLine { target: it.pool, quantity: 1 });
+    let parts = || units().map(|unit| vec![unit]).chain([Vec::new()]);
+    let reason = || "sample".to_owned();
+    match action {
+        OrderAction::SetAddress => {
+            new_addresses(view, order).map(Action::OrderAddressSet).collect()
+        }
+        OrderAction::Redirect => new_addresses(view, order)
+            .take(1)
+            .map(|it| Action::OrderRedirect(OrderRedirect(it)))
+            .collect(),
+        OrderAction::Cancel => vec![Action::OrderCancel(OrderCancel { id })],
+        OrderAction::Withdraw => {
+            let record =
+                |lines| WithdrawalRecord { statement: statement(id, lines), received_at: None };
+            parts().map(record).map(Action::WithdrawalRecord).collect()
+        }
+        OrderAction::Settle => {
+            let settlement = Settlement::PaidOutside { reference: None };
+            vec![Action::PaymentSettle(PaymentSettle { order: id, settlement })]
+        }
+        OrderAction::RecordTransfer => transfers(order),
+        OrderAction::ReverseTransfer => reversals(order, stamp),
+        OrderAction::Waive => vec![Action::TransferWaive(TransferWaive { order: id })],
+        OrderAction::Extend => {
+            let (target, more) = (ExtensionTarget::Order(id), ExtensionLength::Add(1_000));
+            vec![Action::OrderExtend(OrderExtend { target, more })]
+        }
+        OrderAction::Exchange => exchanges(view, order),
+        OrderAction::Pack => vec![Action::OrdersPack(OrdersPack { ids: vec![id] })],
+        OrderAction::Unpack => vec![Action::OrderUnpack(OrderUnpack { id })],
+        // One command does both, depending on the status.
+        OrderAction::Ship | OrderAction::CorrectShipment
+            if is_paid == (action == OrderAction::Ship) =>
+        {
+            let other = if order.tracking_no.as_deref() == Some("1") { "2" } else { "1" };
+            vec![Action::OrderShip(OrderShip {
+                id,
+                tracking_no: Some(other.to_owned()),
+                carrier: None,
+            })]
+        }
+        OrderAction::Deliver => vec![Action::OrderDeliver(OrderDeliver { id })],
+        OrderAction::Refund => {
+            // Some providers refund only multiples of ten minor units.
+            let amounts = [Some(1), Some(10), order.payment.open_surplus()].into_iter().flatten();
+            let money =
+                amounts.map(|it| OrderRefund { amount: Some(it), ..OrderRefund::whole(id) });
+            let goods = parts().map(|lines| OrderRefund { lines, ..OrderRefund::whole(id) });
+            money.chain(goods).map(Action::OrderRefund).collect()
+        }
+        OrderAction::ReceiveReturn => {
+            let receive = |lines: Vec<RequestedLine>| {
+                let mut extra = ReturnReceiveExtra::default();
+                extra
+                    .lines
+                    .extend(lines.into_iter().map(|units| ReceivedLine { units, restock: true }));
+                Action::ReturnReceive(ReturnReceive { id, restock: true, extra })
+            };
+            parts().map(receive).collect()
+        }
+        OrderAction::RejectReturn => {
+            vec![Action::ReturnReject(ReturnReject { id, reason: reason() })]
+        }
+        OrderAction::DecideWithdrawal => {
+            let reason = Some(reason());
+            vec![Action::WithdrawalDecide(WithdrawalDecide {
+                id,
+                accept: false,
+                reason,
+                shipped: false,
+            })]
+        }
+        OrderAction::RejectCancellation => {
+            vec![Action::CancellationReject(CancellationReject { id, reason: reason() })]
+        }
+        OrderAction::Reinstate => {
+            vec![Action::OrderReinstate(OrderReinstate {
+                expired: id,
+                id: OrderId::new(u128::MAX),
+            })]
+        }
+        OrderAction::Acknowledge => {
+            vec![Action::OrdersAcknowledge(OrdersAcknowledge { ids: vec![id] })]
+        }
+        OrderAction::Ship
+        | OrderAction::CorrectShipment
+        | OrderAction::Commit
+        | OrderAction::Pay
+        | OrderAction::RequestCancellation
+        | OrderAction::Return
+        | OrderAction::WithdrawReturn
+        | OrderAction::Confirm => Vec::new(),
+    }
+}
+
+const fn statement(id: OrderId, lines: Vec<RequestedLine>) -> OrderWithdraw {
+    OrderWithdraw { id, name: Sealed(Vec::new()), lines }
+}
+
+/// Returns changes to another address in the order's own country. For an order without an address, there
+/// is one for a country of each shipping rule.
+fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = OrderAddressSet> {
+    // `ZZ` stands for a country that no rule names.
+    let mut countries = vec![CountryCode::new("ZZ")];
+    if order.address.is_none() {
+        let shop = view.shop();
+        countries
+            .extend(shop.profile.shipping.iter().filter_map(|it| it.countries.first().copied()));
+    }
+    countries.into_iter().flatten().map(|country| OrderAddressSet {
+        id: order.id,
+        customer: order.customer,
+        address: ShipTo::SentTo(Sealed(Vec::new()), country),
+        previous: order.address.clone().map(|sealed| (sealed, country)),
+    })
+}
+
+/// Returns a transfer of one minor unit, and for feature level 4 a late payment.
+fn transfers(order: &Order) -> Vec<Action> {
+    let (id, reference, received_at) = (order.id, None, None);
+    let add = TransferAdd { order: id, amount: 1, received_at, reference, reinstate_as: None };
+    let late = TransferRecord {
+        order: id,
+        reference: None,
+        amount: None,
+        received_at,
+        accept_difference: false,
+        late: true,
+    };
+    let late = (order.status != Status::PaymentPending).then_some(Action::TransferRecord(late));
+    [Action::TransferAdd(add)].into_iter().chain(late).collect()
+}
+
+/// Returns a correction of the date and a reversal for each transfer of the order.
+fn reversals(order: &Order, stamp: Stamp) -> Vec<Action> {
+    let transfers = (1..).zip(order.payment.extra.balance.iter().flat_map(|it| &it.transfers));
+    let of = |(number, _)| {
+        [Some(stamp.now), None].map(|received_at| {
+            Action::TransferReverse(TransferReverse {
+                order: order.id,
+                number,
+                amount: None,
+                received_at,
+            })
+        })
+    };
+    transfers.flat_map(of).collect()
+}
+
+/// Returns an exchange of one unit of each line for each variant of its product.
+fn exchanges(view: &dyn RowSource, order: &Order) -> Vec<Action> {
+    let mut all = Vec::new();
+    for line in order.lines.iter().filter(|_| order.is_unshipped()) {
+        let parent = line.extra.parent_product.and_then(|id| view.get::<Product>(id));
+        for variant in parent.iter().flat_map(|it| &it.extra.variants) {
+            let (from, to) = (line.pool, PoolId::Product(*variant));
+            all.push(Action::OrderExchange(OrderExchange { id: order.id, from, to, quantity: 1 }));
+        }
+    }
+    all
+}

@@ -1,0 +1,26 @@
+//! The time that staff give for something that has already happened to an order.
+
+use super::row::Order;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::value::Millis;
+use crate::outcome::Refusal;
+
+/// How far the clock of the sender may be ahead.
+const SKEW_MAX_MS: i64 = 60 * 1_000;
+const DAY_MS: i64 = 24 * 3_600_000;
+
+/// Returns `at`, moved into the time between the placing of the order and now. Refuses the field at
+/// `pointer` if it is further outside than a clock error or a date without a time can explain.
+pub(super) fn within_life(
+    draft: &Draft<'_>,
+    order: &Order,
+    pointer: &'static str,
+    at: Millis,
+) -> Result<Millis, Refusal> {
+    let now = draft.now();
+    field::require(at <= now.plus(SKEW_MAX_MS), pointer, "in_the_future")?;
+    // Staff may enter only a day, which then begins before an order of the same day.
+    field::require(order.ticket.now <= at.plus(DAY_MS), pointer, "before_the_order")?;
+    Ok(at.clamp(order.ticket.now.min(now), now))
+}

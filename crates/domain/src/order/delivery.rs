@@ -1,0 +1,89 @@
+//! How far an order's parcel has come, and how the shop knows.
+
+use super::row::{BeforeReturn, Order, Status};
+use crate::kernel::value::Millis;
+
+/// How far an order's goods have come. A requested return does not change it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Delivery {
+    /// The order has not left the shop, or was canceled.
+    NotSent,
+    /// It is on its way.
+    Underway(Evidence),
+    /// It is with the buyer, or was before it came back.
+    Arrived(Evidence),
+}
+
+/// How the shop knows of a step of the delivery.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Evidence {
+    /// Staff, a program or the buyer reported it.
+    Reported,
+    /// A timer set the status.
+    Assumed,
+    /// The order does not record which of the two it was.
+    Unknown,
+}
+
+impl Order {
+    /// Returns the order's status, when it began and when its timer is due. While a return is
+    /// requested, these are the values from before that request.
+    pub fn stage(&self) -> BeforeReturn {
+        let Self { status, entered_at, due_at, .. } = *self;
+        let now = BeforeReturn { status, entered_at, due_at, is_assumed: self.extra.is_assumed };
+        self.extra.before_return.unwrap_or(now)
+    }
+
+    /// Returns how far the order's goods have come.
+    pub fn delivery(&self) -> Delivery {
+        let stage = self.stage();
+        let evidence = |reported_at: Option<Millis>, is_recorded: bool| {
+            if stage.is_assumed {
+                Evidence::Assumed
+            } else if is_recorded || reported_at.is_some() {
+                Evidence::Reported
+            } else {
+                Evidence::Unknown
+            }
+        };
+        let (shipped_at, delivered_at) = (self.extra.shipped_at, self.extra.delivered_at);
+        match stage.status {
+            Status::Shipping => Delivery::Underway(evidence(shipped_at, !self.is_from_level_1())),
+            Status::Delivered => Delivery::Arrived(evidence(delivered_at, !self.is_from_level_1())),
+            Status::Confirmed if self.extra.is_confirmed_unreported => {
+                Delivery::Arrived(Evidence::Assumed)
+            }
+            Status::Confirmed | Status::ReturnRequested | Status::Returned => {
+                Delivery::Arrived(evidence(delivered_at, false))
+            }
+            Status::PaymentPending
+            | Status::Paid
+            | Status::PaymentFailed
+            | Status::Expired
+            | Status::Canceled => Delivery::NotSent,
+        }
+    }
+
+    /// Returns whether somebody reported that the order arrived, or it has no parcel that could be
+    /// lost.
+    pub fn has_arrived(&self) -> bool {
+        self.delivery() == Delivery::Arrived(Evidence::Reported) || !self.needs_shipping()
+    }
+
+    /// Returns when the order's shipment was reported. Returns `None` if it was not, or if the order
+    /// left the status `Shipping` below feature level 6.
+    pub fn shipped_at(&self) -> Option<Millis> {
+        self.extra.shipped_at.or_else(|| self.since(Delivery::Underway(Evidence::Reported)))
+    }
+
+    /// Returns when the order arrived, as reported. Returns `None` if nobody reported that, or if the
+    /// order left the status `Delivered` below feature level 6.
+    pub fn delivered_at(&self) -> Option<Millis> {
+        self.extra.delivered_at.or_else(|| self.since(Delivery::Arrived(Evidence::Reported)))
+    }
+
+    /// Returns when the order's current stage began, if its delivery is at `step`.
+    fn since(&self, step: Delivery) -> Option<Millis> {
+        (self.delivery() == step).then(|| self.stage().entered_at)
+    }
+}

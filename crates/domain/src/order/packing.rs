@@ -1,0 +1,71 @@
+//! Staff mark orders as being packed, or remove that mark. Neither changes an order's version, so the
+//! forms that colleagues have open stay valid.
+
+use super::command::{OrderUnpack, OrdersPack};
+use super::lifecycle::{done, load};
+use super::row::Order;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::label::packing::{has_parcel_to_pack, is_due};
+use crate::label::rules::is_packed;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+
+/// Skips the orders that should not be packed now, or have the mark already. The outcome names the rest.
+impl Rule for OrdersPack {
+    const SINCE: Level = Feature::Packing.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        self.ids.iter().take(Self::MAX).copied().map(Touch::Order).collect()
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        field::check().range("/order_ids", self.ids.len(), 1..=Self::MAX).refuse()?;
+        let orders = self.ids.iter().map(|id| load(draft, *id)).collect::<Result<Vec<_>, _>>()?;
+        let mut marked = Vec::new();
+        for mut order in orders {
+            if may_be_packed(draft, &order) && !is_packed(draft, &order) {
+                order.extra.packed_at = Some(draft.now());
+                marked.push(order.id.to_string());
+                draft.put_unstamped(order);
+            }
+        }
+        Ok(Done::Noted(marked.join(" ")))
+    }
+}
+
+fn may_be_packed(draft: &Draft<'_>, order: &Order) -> bool {
+    has_parcel_to_pack(order)
+        && !order.waits_for_staff()
+        && is_due(draft.base(), order, draft.now())
+}
+
+/// An order that is not being packed stays as it is.
+impl Rule for OrderUnpack {
+    const SINCE: Level = Feature::Packing.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        let mut order = load(draft, self.id)?;
+        if !is_packed(draft, &order) {
+            return Ok(done(order));
+        }
+        (order.extra.packed_at, order.extra.unpacked_at) = (None, Some(draft.now()));
+        Ok(done(draft.put_unstamped(order)))
+    }
+}

@@ -1,0 +1,34 @@
+//! Short holds: reservations that expire early unless their buyer goes on. From level 6 on.
+//!
+//! A shop that takes bank transfers gives days to pay, and an idle click should not hold a unit for that
+//! long. During a short hold, `pay_by` is the early deadline, and the order keeps the full one beside it.
+
+use super::row::{Order, Status};
+use crate::draft::Draft;
+use crate::extension::lazy;
+use crate::journal::event::Event;
+
+/// How long a short hold lasts after a turn from a first-come waitlist, which may come at night.
+pub const TURN_HOLD_MS: i64 = 24 * 3_600_000;
+
+/// Whether a new order binds its buyer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Start {
+    /// It binds them at once.
+    Binding,
+    /// It is a reservation with the full time to pay.
+    Reserved,
+    /// It is a reservation that expires after this many milliseconds, unless its buyer goes on.
+    ShortHold(i64),
+}
+
+/// Ends the short hold of an unpaid order for good, gives the order its full time to pay, and
+/// publishes `order.extended`. Does nothing for any other order. The caller writes the order.
+pub(crate) fn end(draft: &mut Draft<'_>, order: &mut Order) {
+    let full = order.extra.full_pay_by.take();
+    let is_longer = order.status == Status::PaymentPending && order.pay_by < full;
+    if let Some(pay_by) = full.filter(|_| is_longer) {
+        *order = lazy::until(order, pay_by, order.extended);
+        draft.publish(Event::OrderExtended { order: order.id, pay_by });
+    }
+}

@@ -1,0 +1,175 @@
+//! Refunds by staff, whole or in part. Money and goods are separate facts: a refund names an amount,
+//! units, both, or neither for all that is left.
+
+use std::sync::Arc;
+
+use super::command::OrderRefund;
+use super::level1;
+use super::lifecycle::{done, load, release};
+use super::refund::{
+    PartialRefund, end, named_units, needless_fee, price_of, require_lines, require_within_limit,
+    units_left,
+};
+use super::row::{Line, Order, Status};
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{Money, NOTE_CHARS_MAX};
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::payment::facts::{RefundReason, Review};
+use crate::payment::refunds::{self, REFUNDS_MAX, refundable};
+use crate::payment::review;
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::seeded::orders as seeded;
+use crate::stock::row::Reason;
+
+impl Rule for OrderRefund {
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::RefundsCreate)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn since(&self) -> Level {
+        Level::second_if(is_partial(self) || self.reason.is_some())
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
+        require_fields(self)?;
+        let mut order = load(draft, self.id)?;
+        let is_money_only = self.lines.is_empty() && self.restock != Some(true);
+        if is_money_only && self.amount.is_some() && self.amount == order.payment.open_surplus() {
+            // Programs of release 0.4.0 refund a surplus themselves. It is already owed, so nothing is added.
+            order.payment.extra.surplus = None;
+            return Ok(done(draft.put(order)));
+        }
+        let is_retry = !order.status.is_sold() && !is_partial(self);
+        if is_retry && !refunds::to_retry(&order).is_empty() {
+            return review::retry(draft, order, self.reason.as_deref());
+        }
+        if draft.level() < Level::SECOND {
+            return level1::refund(draft, actor, order, self);
+        }
+        refund(draft, actor, order, self).map(done)
+    }
+}
+
+const fn is_partial(command: &OrderRefund) -> bool {
+    command.amount.is_some() || !command.lines.is_empty()
+}
+
+fn require_fields(command: &OrderRefund) -> Result<(), Refusal> {
+    field::check().amount(command.amount).refuse()?;
+    require_lines(&command.lines)?;
+    field::text_if_any("/reason", command.reason.as_ref(), NOTE_CHARS_MAX)
+}
+
+fn refund(
+    draft: &mut Draft<'_>,
+    actor: Actor,
+    mut order: Order,
+    command: &OrderRefund,
+) -> Result<Arc<Order>, Refusal> {
+    let (status, left) = (order.status, refundable(&order));
+    // A partial refund of a fully refunded order is refused for its amount, not for the order's
+    // status.
+    let asks_too_much = is_partial(command) && !order.payment.captures.is_empty();
+    if !status.is_sold() && left == 0 && !asks_too_much {
+        return Err(Refusal::WrongStatus { status });
+    }
+    let is_exact_refund = draft.has(Feature::ExactRefunds);
+    let (units, amount) = requested(&order, command, is_exact_refund)?;
+    let moves_units = units.iter().any(|quantity| *quantity > 0);
+    // Refuse `restock` without units, or staff would believe that units are on sale again.
+    field::require(moves_units || command.restock != Some(true), "/restock", "no_units")?;
+    let provider = order.payment.capture(0).and_then(|capture| capture.provider);
+    let is_exact = provider.is_none_or(|it| it.has_precision_for(amount, order.currency));
+    field::require(is_exact || amount == left, "/amount", "too_precise")?;
+    // A refund of units comes on top of what failed refunds still owe; any other refund covers that
+    // shortfall first.
+    let owed = if moves_units { order.payment.shortfall(0) } else { 0 };
+    require_within_limit(draft, actor, &order, amount.saturating_add(owed).min(left))?;
+    let ends = moves_units && status != Status::Confirmed && units == units_left(&order);
+    // The limit on the number of refunds never blocks a refund of the whole remainder, or that
+    // money would be stuck.
+    if amount > 0 && amount < left && order.payment.extra.refunds.len() >= REFUNDS_MAX {
+        return Err(Refusal::TooManyRefunds);
+    }
+
+    // A parcel that is lost, or goods that the buyer has kept, do not come back.
+    let is_back = match status {
+        Status::Shipping | Status::Confirmed => false,
+        Status::Delivered | Status::ReturnRequested => order.has_arrived() || !is_exact_refund,
+        Status::PaymentPending
+        | Status::Paid
+        | Status::PaymentFailed
+        | Status::Expired
+        | Status::Canceled
+        | Status::Returned => true,
+    };
+    let restock = command.restock.unwrap_or(is_back);
+    // Units that need no shipping, such as tickets, are still with the shop and can be restocked.
+    let is_here = |line: &Line| status != Status::Confirmed && order.is_outstanding(line);
+    let splits = !restock && command.restock.is_none() && draft.has(Feature::LinesApart);
+    let lost =
+        order.lines.iter().zip(&units).map(|(line, units)| if is_here(line) { 0 } else { *units });
+    let scrapped: Vec<_> = if splits { lost.collect() } else { Vec::new() };
+    let movement = match (restock || splits, status) {
+        (false, _) => Reason::ReturnScrap,
+        (true, Status::Paid) => Reason::Cancel,
+        (true, _) => Reason::Restock,
+    };
+    let note = command.reason.clone();
+    if ends {
+        release(draft, &mut order, &scrapped, Reason::ReturnScrap);
+        return Ok(end(draft, order, amount, movement, note));
+    }
+    let amount = seeded::partial_amount(amount, left);
+    PartialRefund { units, scrapped, amount, movement, reason: RefundReason::Granted, note }
+        .apply(draft, &mut order);
+    Ok(draft.put(order))
+}
+
+/// Returns the units of each line and the amount that the command refunds. Refuses if that is
+/// nothing, or more than is left. Refunding all the money of an unshipped order takes back all its
+/// units, unless `is_exact` (`Feature::ExactRefunds`) is set and units are named. With `is_exact`,
+/// the default amount also includes the shipping fee if nothing is left to ship.
+fn requested(
+    order: &Order,
+    command: &OrderRefund,
+    is_exact: bool,
+) -> Result<(Vec<u32>, i64), Refusal> {
+    let (all, left) = (units_left(order), refundable(order));
+    let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
+    let is_last = units == all;
+    let has_units = units.iter().any(|quantity| *quantity > 0);
+    // The amount of a failed refund is still owed, so it cannot also cover further units.
+    let promised = if has_units && !is_last { order.payment.shortfall(0) } else { 0 };
+    let free = left.saturating_sub(promised);
+    let amount = command.amount.unwrap_or_else(|| {
+        let price = price_of(order, &units);
+        let shipping = if is_exact { needless_fee(order, &units) } else { 0 };
+        // The last units get all the remaining money. Other units get their price, plus the
+        // shipping fee if nothing is left to ship.
+        if is_last { left } else { price.saturating_add(shipping).min(free).max(price) }
+    });
+    let is_nothing = amount == 0 && !has_units;
+    if is_nothing || amount > free || units.iter().zip(&all).any(|(asked, left)| asked > left) {
+        let left = Money { amount: free, currency: order.currency };
+        return Err(Refusal::RefundExceedsPayment { left });
+    }
+    if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
+        if promised > 0 {
+            // Ending the order would refund more than staff asked for.
+            return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
+        }
+        // All the money is refunded, so take back all units too: the order must not ship.
+        return Ok((all, left));
+    }
+    Ok((units, amount))
+}

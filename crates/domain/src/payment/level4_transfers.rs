@@ -1,0 +1,60 @@
+//! The frozen rule of feature level 4 for a bank transfer, which has no balance.
+
+use super::captures::OUTSIDE;
+use super::command::TransferRecord;
+use super::refunds::REFUNDS_MAX;
+use super::settle::capture;
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field;
+use crate::kernel::actor::Actor;
+use crate::order::refund::require_within_limit;
+use crate::order::row::{Order, Status};
+use crate::outcome::{Done, Refusal};
+
+/// Records a transfer: the whole amount becomes one capture,
+/// which either pays the order or is owed back. If it is owed back, queues a mail to the buyer.
+/// Refuses if the order has too many refunds, the bank reference is already recorded, or a
+/// shortfall exceeds the actor's refund limit.
+pub(super) fn record(
+    command: &TransferRecord,
+    draft: &mut Draft<'_>,
+    actor: Actor,
+    mut order: Order,
+    amount: i64,
+) -> Result<Done, Refusal> {
+    if order.payment.extra.refunds.len() >= REFUNDS_MAX {
+        return Err(Refusal::TooManyRefunds);
+    }
+    let (name, pays) = (name(command, &order)?, order.status == Status::PaymentPending);
+    if pays {
+        // Staff accept this amount as full payment. A shortfall counts towards their refund
+        // limit.
+        require_within_limit(draft, actor, &order, order.total.saturating_sub(amount))?;
+        order.payment.extra.difference = amount.saturating_sub(order.total);
+    }
+    let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
+    if let Some(at) = command.received_at.map(|at| at.min(draft.now())) {
+        order.payment.extra.received.push((position, at));
+        order.extra.paid_at = if pays { Some(at) } else { order.paid_at() };
+    }
+    let done = capture(draft, order, None, &name, amount);
+    if let (Done::Order(order), false) = (&done, pays) {
+        notify_of_change(draft, order, OrderNotice::LateTransfer(position));
+    }
+    Ok(done)
+}
+
+/// Returns a unique name for the capture: the bank reference, or else a
+/// generated name. Refuses a reference that the order already has.
+fn name(command: &TransferRecord, order: &Order) -> Result<String, Refusal> {
+    let is_new = |name: &str| order.payment.position_of(name).is_none();
+    match &command.reference {
+        Some(name) => {
+            field::require(is_new(name), "/reference", "already_recorded").map(|()| name.clone())
+        }
+        None if is_new(OUTSIDE) => Ok(OUTSIDE.to_owned()),
+        None => Ok(format!("{OUTSIDE} {}", order.payment.captures.len().saturating_add(1))),
+    }
+}

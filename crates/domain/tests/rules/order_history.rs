@@ -1,0 +1,259 @@
+//! What holds after every step of a random history of all commands about orders.
+//!
+//! `ORDER_HISTORIES=0..5000` runs other seeds than the gate's: see docs/internals/testing.md.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use firstcome_domain::command::*;
+use firstcome_domain::event::Event;
+use firstcome_domain::invariant::{self, Rule};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::label::packed_at;
+use firstcome_domain::order::actions::{OrderAction, Reader, possible};
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::sale::variant;
+use firstcome_domain::stock::{Balances, Pool, PoolId};
+use firstcome_domain::{Outcome, Revision, Stamp, View as _};
+use firstcome_testing::history::{History, Move, coverage};
+use firstcome_testing::memory::{Lookups as _, Memory, Step};
+use firstcome_testing::samples;
+
+use crate::explained::assert_explained;
+
+const STEPS: usize = 200;
+
+fn seeds() -> Range<u64> {
+    let given = std::env::var("ORDER_HISTORIES").unwrap_or_else(|_| "0..40".to_owned());
+    let (first, end) = given.split_once("..").unwrap();
+    first.parse().unwrap()..end.parse().unwrap()
+}
+
+/// Returns the entry of `actions` that stands for a command, if one does. Also returns the codes with
+/// which the rules may refuse the command for its values, although that action is listed.
+fn action_of(
+    memory: &Memory,
+    order: &Order,
+    action: &Action,
+) -> Option<(OrderAction, &'static str)> {
+    use OrderAction as A;
+    let is_unpaid = order.status == Status::PaymentPending;
+    Some(match action {
+        Action::OrderCommit(_) => (A::Commit, ""),
+        Action::PaymentSelect(_) if order.total > 0 => (A::Pay, "payment_in_progress"),
+        Action::OrderAddressSet(_) => {
+            (A::SetAddress, "country_not_served price_changed payment_in_progress")
+        }
+        Action::CancellationAsk(_) if packed_at(memory, order).is_some() => {
+            (A::RequestCancellation, "")
+        }
+        Action::OrderCancel(_) | Action::OrderCancelWithRestock(_) | Action::CancellationAsk(_) => {
+            (A::Cancel, "")
+        }
+        Action::OrderWithdraw(_) | Action::WithdrawalRecord(_) => {
+            (A::Withdraw, "invalid_field refund_limit_exceeded")
+        }
+        Action::OrderReturn(_) => (A::Return, ""),
+        Action::OrderReturnLines(_) => (A::Return, "invalid_field"),
+        Action::ReturnWithdraw(_) => (A::WithdrawReturn, ""),
+        Action::OrderConfirm(_) => (A::Confirm, ""),
+        Action::PaymentSettle(_) => (A::Settle, ""),
+        Action::TransferRecord(_) if is_unpaid => {
+            (A::Settle, "amount_differs refund_limit_exceeded too_many_transfers")
+        }
+        Action::TransferRecord(_) => (A::RecordTransfer, "amount_differs order_not_payable"),
+        // Whether the order can be reinstated depends on more than the transfer.
+        Action::TransferAdd(it) if it.reinstate_as.is_none() => (A::RecordTransfer, ""),
+        Action::TransferReverse(_) => (
+            A::ReverseTransfer,
+            "invalid_field not_reversible refund_limit_exceeded too_many_transfers",
+        ),
+        Action::TransferWaive(_) => (A::Waive, ""),
+        Action::OrderExtend(_) => (A::Extend, "invalid_field"),
+        Action::OrderExchange(_) => (A::Exchange, "invalid_field sold_out"),
+        Action::OrdersPack(_) => (A::Pack, ""),
+        Action::OrderUnpack(_) => (A::Unpack, ""),
+        Action::OrderShip(_) if order.status == Status::Paid => (A::Ship, ""),
+        Action::OrderShip(_) => (A::CorrectShipment, ""),
+        Action::OrderRedirect(_) => (A::Redirect, ""),
+        Action::OrderDeliver(_) => (A::Deliver, ""),
+        Action::OrderDeliverAt(_) => (A::Deliver, "invalid_field"),
+        Action::OrderRefund(_) => (
+            A::Refund,
+            "invalid_field refund_exceeds_payment refund_limit_exceeded payment_under_review wrong_status",
+        ),
+        Action::ReturnReceive(_) => (A::ReceiveReturn, "invalid_field refund_limit_exceeded"),
+        Action::ReturnReject(_) => (A::RejectReturn, ""),
+        Action::WithdrawalDecide(_) => (A::DecideWithdrawal, "refund_limit_exceeded"),
+        Action::CancellationReject(_) => (A::RejectCancellation, ""),
+        Action::OrderReinstate(_) => (A::Reinstate, ""),
+        Action::OrdersAcknowledge(_) => (A::Acknowledge, ""),
+        _ => return None,
+    })
+}
+
+/// What a history has shown so far.
+#[derive(Default)]
+struct Seen {
+    accepted: BTreeSet<&'static str>,
+    listed: BTreeSet<OrderAction>,
+    /// The stock and the length of each waitlist, according to the events.
+    stock: BTreeMap<PoolId, (Balances, u32)>,
+}
+
+impl Seen {
+    fn run(&mut self, seed: u64) {
+        let mut history = History::new(seed, Level::NEWEST);
+        let events: Vec<_> = history.memory.journal().flat_map(|it| it.events.clone()).collect();
+        self.read_stock(&events);
+        for number in 0..STEPS {
+            let chosen = history.choose();
+            let context = format!("in step {number} of seed {seed}: {:?}", chosen.command);
+            let step = self.try_against_actions(&mut history, &chosen, &context);
+            if let Outcome::Done(_) = step.outcome {
+                self.accepted.insert(chosen.command.action.name());
+            }
+            let Ok(violations) = invariant::check(&history.memory);
+            assert_eq!(violations, [], "{context}");
+            assert_explained(&history.memory, &step);
+            self.read_stock(&step.events());
+            self.assert_stock(&history.memory, &context);
+            assert_orders_keep_their_promises(&step, &context);
+        }
+    }
+
+    /// Applies a move. If it stands for an action, checks that it was listed exactly if it is accepted.
+    fn try_against_actions(&mut self, history: &mut History, chosen: &Move, context: &str) -> Step {
+        let (Command { actor, action, .. }, memory) = (&chosen.command, &history.memory);
+        let order = chosen.order.and_then(|id| memory.order(id)).filter(|_| *actor != Actor::Node);
+        // A due timer would change the order together with the command.
+        let order = order.filter(|_| memory.next_due().is_none_or(|at| history.now < at));
+        let Some((before, (kind, excuses))) =
+            order.and_then(|it| Some((it.clone(), action_of(memory, &it, action)?)))
+        else {
+            return history.apply(&chosen.command);
+        };
+        let reader =
+            if actor.user() == Some(before.customer) { Reader::Buyer } else { Reader::Staff };
+        let stamp =
+            Stamp { revision: Revision::new(memory.last().revision.get() + 1), now: history.now };
+        let is_listed = possible(memory, &before, reader, *actor, stamp).contains(&kind);
+        let was_packed = packed_at(memory, &before).is_some();
+        let before = firstcome_domain::extension::lazy::extended(memory, &before)
+            .unwrap_or_else(|| (*before).clone());
+        let step = history.apply(&chosen.command);
+        let after = history.memory.order(before.id).unwrap();
+        let is_changed = Order { row: before.row, ..(*after).clone() } != before;
+        match &step.outcome {
+            Outcome::Refused(refusal) if is_listed => {
+                assert!(
+                    excuses.split(' ').any(|it| it == refusal.code()),
+                    "{kind:?} is listed, but {refusal:?} {context}"
+                );
+            }
+            Outcome::Done(_) if is_listed => drop(self.listed.insert(kind)),
+            Outcome::Done(_) => {
+                assert!(!is_changed, "{kind:?} is not listed, but was done {context}")
+            }
+            Outcome::Refused(_) => {}
+        }
+        // The storefront sends everything but a plain cancellation.
+        if was_packed && reader == Reader::Buyer && !matches!(action, Action::OrderCancel(_)) {
+            let kept = |it: &Order| {
+                (
+                    it.status,
+                    it.payment.owed(),
+                    it.lines.iter().map(|it| it.units_left()).collect::<Vec<_>>(),
+                )
+            };
+            assert_eq!(kept(&before), kept(&after), "a packed order lost something {context}");
+            assert!(
+                !is_changed || after.concerns().next().is_some(),
+                "staff are not told {context}"
+            );
+        }
+        step
+    }
+
+    fn read_stock(&mut self, events: &[Event]) {
+        for event in events {
+            if let Event::StockChanged { pool, balances, waiting } = event {
+                self.stock.insert(*pool, (*balances, *waiting));
+            }
+        }
+    }
+
+    /// Checks that the events give the stock that the API shows, which for a whole sale is a sum.
+    fn assert_stock(&self, memory: &Memory, context: &str) {
+        for pool in memory.all::<Pool>() {
+            let sale = if let PoolId::Sale(id) = pool.id { memory.sale(id) } else { None };
+            let variants = sale.map(|it| variant::all_of(memory, &it)).unwrap_or_default();
+            let shown = variant::total(pool, &variants);
+            assert_eq!(
+                self.stock[&pool.id],
+                (shown.balances, shown.waiting),
+                "{:?} {context}",
+                pool.id
+            );
+        }
+    }
+}
+
+/// Checks that no deadline has moved earlier, no short hold has come back, and no time is forgotten.
+fn assert_orders_keep_their_promises(step: &Step, context: &str) {
+    use firstcome_domain::registry::Declared as _;
+    for change in &step.changes {
+        let Some(now) = change.after.as_ref().and_then(Order::from_any) else { continue };
+        let is_open = now.status == Status::PaymentPending || now.status.is_sold();
+        assert!(
+            !is_open || now.bound().is_some() != now.is_uncommitted(),
+            "when it became binding {context}"
+        );
+        assert!(
+            now.extra.full_pay_by.is_none() || now.awaits_commitment(),
+            "a short hold goes on {context}"
+        );
+        assert!(
+            !now.has_open_cancellation() || now.status == Status::Paid,
+            "a request is left open {context}"
+        );
+        let Some(before) = change.before.as_ref().and_then(Order::from_any) else { continue };
+        assert!(before.pay_by <= now.pay_by, "the deadline moved earlier {context}");
+        assert!(before.extra.full_pay_by.is_some() || now.extra.full_pay_by.is_none(), "{context}");
+        for time in [Order::shipped_at, Order::delivered_at] {
+            assert!(
+                time(before).is_none_or(|it| time(now) == Some(it)),
+                "a time is lost {context}"
+            );
+        }
+    }
+}
+
+/// This needs more than 5 CPU seconds, because the rarest commands are accepted once in thousands of steps.
+#[test]
+fn every_step_keeps_the_invariants_and_agrees_with_actions_and_events() {
+    let mut seen = Seen::default();
+    for seed in seeds() {
+        seen.run(seed);
+    }
+    let issued = samples::all_actions().into_iter().filter(coverage::is_issued).map(|it| it.name());
+    let unaccepted: BTreeSet<_> = issued.filter(|name| !seen.accepted.contains(name)).collect();
+    assert_eq!(unaccepted, BTreeSet::new(), "no history got these commands accepted");
+    let unlisted: Vec<_> = OrderAction::ALL.iter().filter(|it| !seen.listed.contains(it)).collect();
+    assert!(unlisted.is_empty(), "no history used {unlisted:?}");
+}
+
+/// The rules of level 5 record a transfer for a free reservation, and then a capture of 0.
+#[test]
+fn the_histories_find_the_known_fault_of_level_5() {
+    let breaks_s13 = |seed| {
+        let mut history = History::new(seed, Level::FIFTH);
+        for _ in 0..STEPS {
+            let chosen = history.choose();
+            history.apply(&chosen.command);
+        }
+        let Ok(violations) = invariant::check(&history.memory);
+        violations.iter().any(|it| it.rule == Rule::S13)
+    };
+    assert!((0..200).any(breaks_s13));
+}

@@ -1,0 +1,128 @@
+//! An order that is being packed, and its buyer's request to cancel it.
+
+use firstcome_domain::command::*;
+use firstcome_domain::draw::report::PlaceStatus;
+use firstcome_domain::draw::report::row::DrawPlace;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::label::{LabelScope, packed_at};
+use firstcome_domain::order::{Concern, EndReason, Status};
+use firstcome_domain::product::ProductExtra;
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Millis, OrderId, View as _};
+
+use crate::draw_reports::{Drop, interventions};
+use crate::shop::*;
+
+fn pack(id: OrderId) -> Action {
+    Action::OrdersPack(OrdersPack { ids: vec![id] })
+}
+
+fn export() -> Action {
+    let extra = AddressExportExtra { labels: Some(LabelScope::default()) };
+    Action::AddressExport(AddressExport {
+        orders: "all".into(),
+        reason: Sealed(vec![1; 40]),
+        extra,
+    })
+}
+
+const fn ask(id: OrderId) -> Action {
+    Action::CancellationAsk(CancellationAsk { id })
+}
+
+fn is_packed(shop: &Shop) -> bool {
+    packed_at(&shop.memory, &shop.row(1)).is_some()
+}
+
+fn with_paid_order(mut shop: Shop) -> Shop {
+    shop.order(1, P, 1);
+    shop.pay(1);
+    shop
+}
+
+#[test]
+fn a_slip_or_an_export_marks_the_order_until_staff_remove_the_mark() {
+    for mark in [pack(oid(1)), export()] {
+        let mut shop = with_paid_order(Shop::with_product());
+        let version = shop.row(1).row.version;
+        for _ in 0..2 {
+            shop.now += 1;
+            shop.done(ADMIN, mark.clone());
+            assert!(is_packed(&shop));
+            shop.done(ADMIN, Action::OrderUnpack(OrderUnpack { id: oid(1) }));
+            assert!(!is_packed(&shop));
+        }
+        assert_eq!(shop.row(1).row.version, version);
+        let order = order_in(shop.done(customer(1), ask(oid(1))));
+        assert_eq!((order.status, order.concerns().count()), (Status::Canceled, 0));
+    }
+}
+
+#[test]
+fn a_pre_order_is_marked_only_once_it_is_due() {
+    for mark in [pack(oid(1)), export()] {
+        let mut shop = Shop::empty();
+        let extra = ProductExtra {
+            ships_from: Some(Date::of(Millis::new(2 * DAY))),
+            ..ProductExtra::default()
+        };
+        shop.done(STAFF, Action::ProductCreate(ProductCreate { extra, ..product_of(PRODUCT, 10) }));
+        shop.now = 2 * DAY - 1;
+        let mut shop = with_paid_order(shop);
+        shop.done(ADMIN, mark.clone());
+        shop.now = 2 * DAY;
+        assert!(!is_packed(&shop));
+        shop.done(ADMIN, mark);
+        assert!(is_packed(&shop));
+    }
+}
+
+#[test]
+fn a_request_waits_for_staff_and_shipping_rejects_it() {
+    let mut shop = with_paid_order(Shop::with_product());
+    shop.done(ADMIN, pack(oid(1)));
+    assert_eq!(facts(&shop.ask(customer(1), ask(oid(1)))), ["order.cancellation_requested"]);
+    assert!(facts(&shop.ask(customer(1), ask(oid(1)))).is_empty(), "asking twice changes nothing");
+    shop.now = 30 * DAY;
+    shop.tick();
+    let order = shop.row(1);
+    assert_eq!(
+        (order.status, order.concerns().collect()),
+        (Status::Paid, vec![Concern::CancellationRequested])
+    );
+    shop.done(STAFF, Action::OrderShip(OrderShip { id: oid(1), tracking_no: None, carrier: None }));
+    let verdict = shop.row(1).extra.cancellation.unwrap().verdict.unwrap();
+    assert_eq!((verdict.is_accepted, shop.units(P)), (false, [9, 0, 1]));
+}
+
+#[test]
+fn a_rejected_request_cannot_be_repeated_but_a_program_can_still_cancel() {
+    let mut shop = with_paid_order(Shop::with_product());
+    let reject =
+        Action::CancellationReject(CancellationReject { id: oid(1), reason: "Too late.".into() });
+    assert_eq!(shop.code(STAFF, reject.clone()), "wrong_status");
+    shop.done(ADMIN, pack(oid(1)));
+    shop.done(customer(1), ask(oid(1)));
+    shop.done(STAFF, reject);
+    assert_eq!(shop.code(customer(1), ask(oid(1))), "not_cancelable");
+    assert!(facts(&shop.cancel(1)).contains(&"order.label_outdated"));
+}
+
+#[test]
+fn a_granted_request_counts_as_left_in_a_draw() {
+    for is_refund in [false, true] {
+        let mut drop = Drop::drawn(1, 3);
+        let order = drop.won(0);
+        drop.shop.pay(order.id.get());
+        drop.shop.done(ADMIN, pack(order.id));
+        drop.shop.done(customer(order.customer.get()), ask(order.id));
+        let grant = if is_refund {
+            Action::OrderRefund(OrderRefund::whole(order.id))
+        } else {
+            Action::OrderCancel(OrderCancel { id: order.id })
+        };
+        assert_eq!(order_in(drop.shop.done(ADMIN, grant)).reason, Some(EndReason::ByCustomer));
+        let place = drop.shop.memory.get::<DrawPlace>((SALE, 0)).unwrap();
+        assert_eq!((place.fate, interventions(&drop.outcome())), (PlaceStatus::Left, 0));
+    }
+}

@@ -1,0 +1,154 @@
+//! Reservations that expire early unless their buyer goes on.
+
+use firstcome_domain::Millis;
+use firstcome_domain::View as _;
+use firstcome_domain::command::*;
+use firstcome_domain::draw::report::PlaceStatus;
+use firstcome_domain::draw::report::row::DrawPlace;
+use firstcome_domain::extension::row::ExtensionLength;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::payment::Provider;
+use firstcome_domain::settings::row::{Settings, SettingsExtra};
+use firstcome_testing::fixture;
+
+use crate::draw_reports::block;
+use crate::shop::*;
+
+const FULL: i64 = 5 * DAY;
+const SHORT: i64 = 30 * MINUTE;
+
+/// Returns a shop with ten units that gives five days to pay.
+fn shop_with(extra: SettingsExtra) -> Shop {
+    let mut shop = Shop::with_product();
+    let settings = Settings { pay_within_ms: FULL, ..shop.memory.settings() };
+    let update = SettingsUpdate { if_version: settings.row.version, settings };
+    shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
+    shop
+}
+
+fn hold(shop: &mut Shop, id: u128) -> Order {
+    let Action::OrderCreate(order) = order_of(id, &[(P, 1)]) else { panic!("an order") };
+    order_in(shop.done(customer(id), Action::OrderReserve(Reserve::new(order, true))))
+}
+
+fn pay_by(order: &Order) -> i64 {
+    order.pay_by.unwrap().get()
+}
+
+fn wait(shop: &mut Shop, span_ms: i64) {
+    shop.now += span_ms;
+    while shop.tick().0 {}
+}
+
+#[test]
+fn each_way_of_going_on_gives_the_full_time_from_the_placing() {
+    let order = oid(1);
+    let transfer =
+        TransferAdd { order, amount: 1, received_at: None, reference: None, reinstate_as: None };
+    let extend =
+        OrderExtend { target: ExtensionTarget::Order(order), more: ExtensionLength::Add(MINUTE) };
+    let checkout =
+        PaymentSelect { order, provider: Provider::External, two_phase: false, reference: None };
+    for (actor, action) in [
+        (customer(1), Action::OrderCommit(OrderCommit { id: order, expected_total: None })),
+        (customer(1), Action::PaymentSelect(checkout)),
+        (ADMIN, Action::TransferAdd(transfer)),
+        (ADMIN, Action::OrderExtend(extend)),
+    ] {
+        let is_checkout_external = matches!(action, Action::PaymentSelect(_));
+        let mut shop =
+            shop_with(SettingsExtra { is_checkout_external, ..SettingsExtra::default() });
+        assert_eq!(pay_by(&hold(&mut shop, 1)), SHORT);
+        shop.now = 10 * MINUTE;
+        let events = facts(&shop.ask(actor, action));
+        assert_eq!(events.iter().filter(|it| **it == "order.extended").count(), 1, "{events:?}");
+        assert_eq!((pay_by(&shop.row(1)), shop.row(1).extra.full_pay_by), (FULL, None));
+    }
+}
+
+#[test]
+fn an_idle_click_expires_and_its_reinstatement_has_the_full_time() {
+    let mut shop =
+        shop_with(SettingsExtra { commit_within_ms: Some(5 * MINUTE), ..SettingsExtra::default() });
+    hold(&mut shop, 1);
+    shop.done(customer(1), pay_with(1, Provider::Sandbox));
+    wait(&mut shop, 5 * MINUTE);
+    assert_eq!((shop.row(1).status, shop.units(P)), (Status::Expired, [10, 0, 0]));
+    let again =
+        shop.done(ADMIN, Action::OrderReinstate(OrderReinstate { expired: oid(1), id: oid(2) }));
+    assert_eq!(pay_by(&order_in(again)), 5 * MINUTE + FULL);
+}
+
+#[test]
+fn a_short_hold_is_never_longer_than_the_time_to_pay() {
+    let order = hold(&mut Shop::with_product(), 1);
+    assert_eq!((pay_by(&order), order.extra.full_pay_by), (PAY_WITHIN, None));
+}
+
+#[test]
+fn an_outage_moves_both_deadlines() {
+    let mut shop = shop_with(SettingsExtra::default());
+    hold(&mut shop, 1);
+    shop.now = 10 * MINUTE;
+    shop.done(Actor::Node, Action::OutageEnd(OutageEnd { since: Millis::new(5 * MINUTE) }));
+    wait(&mut shop, SHORT - 10 * MINUTE);
+    assert_eq!(pay_by(&shop.row(1)), SHORT + 5 * MINUTE);
+    shop.done(customer(1), Action::OrderCommit(OrderCommit { id: oid(1), expected_total: None }));
+    assert_eq!(pay_by(&shop.row(1)), FULL + 5 * MINUTE);
+}
+
+fn join_for_short_hold(shop: &mut Shop, id: u128) {
+    let Action::WaitlistJoin(entry) = enter(id, S, 1, Default::default()) else {
+        panic!("an entry")
+    };
+    shop.done(customer(id), Action::WaitlistReserve(Reserve::new(entry, true)));
+}
+
+fn unpaid(shop: &Shop) -> Order {
+    shop.memory.orders().find(|it| it.status == Status::PaymentPending).unwrap().clone()
+}
+
+#[test]
+fn a_turn_from_a_waitlist_lasts_a_day() {
+    let mut shop = shop_with(SettingsExtra::default());
+    shop.done(STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale_of(SALE, 1) }));
+    shop.order(1, S, 1);
+    join_for_short_hold(&mut shop, 2);
+    shop.cancel(1);
+    let turn = unpaid(&shop);
+    assert_eq!((pay_by(&turn), turn.extra.full_pay_by), (DAY, Some(Millis::new(FULL))));
+}
+
+#[test]
+fn every_entry_of_a_draw_has_the_full_time_and_a_blocked_winner_counts_as_removed() {
+    let mut shop = shop_with(SettingsExtra::default());
+    let (opens_at, admission) = (Millis::new(MINUTE), fixture::local_draw());
+    shop.done(
+        STAFF,
+        Action::SaleCreate(SaleCreate { opens_at, admission, waitlist: true, ..sale_of(SALE, 1) }),
+    );
+    join_for_short_hold(&mut shop, 1);
+    join_for_short_hold(&mut shop, 2);
+    wait(&mut shop, MINUTE);
+    shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
+    let winner = unpaid(&shop);
+    assert_eq!(pay_by(&winner), MINUTE + FULL);
+
+    shop.now = DAY;
+    shop.done(ADMIN, block(&shop.memory, winner.customer.get(), true));
+    assert_eq!(shop.memory.get::<DrawPlace>((SALE, 0)).unwrap().fate, PlaceStatus::RemovedByShop);
+    let next = unpaid(&shop);
+    assert_eq!((next.customer != winner.customer, pay_by(&next)), (true, DAY + FULL));
+}
+
+#[test]
+fn blocking_a_buyer_ends_only_their_reservations() {
+    let mut shop = shop_with(SettingsExtra::default());
+    hold(&mut shop, 1);
+    shop.done(customer(1), order_of(2, &[(P, 3)]));
+    hold(&mut shop, 3);
+    shop.done(ADMIN, block(&shop.memory, 1, true));
+    let statuses = [1, 2, 3].map(|id| shop.row(id).status);
+    assert_eq!(statuses, [Status::Canceled, Status::PaymentPending, Status::PaymentPending]);
+    assert_eq!(shop.units(P), [6, 4, 0]);
+}

@@ -1,0 +1,143 @@
+//! What the leader of a random history proposes: timers, the steps of mailings, and what providers and
+//! the other shop report.
+
+use firstcome_domain::command::*;
+use firstcome_domain::mailing::row::Mailing;
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::facts::{
+    Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus,
+};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
+use firstcome_domain::payment::{Call, Provider, refunds};
+use firstcome_domain::value::Sealed;
+
+use super::{DAY, History, MINUTE};
+
+impl History {
+    /// Advances a mailing, or lets time pass. After an outage, the timers have not run yet.
+    pub(super) fn background(&mut self) -> (Actor, Action) {
+        let sending = self.memory.all::<Mailing>().find(|it| it.is_sending()).map(|it| it.id);
+        if let Some(id) = sending {
+            return (Actor::Node, Action::MailingStep(MailingStep { id, per_day: None }));
+        }
+        let since = self.now;
+        self.now = since.plus(self.pick(&[
+            MINUTE,
+            MINUTE,
+            20 * MINUTE,
+            40 * MINUTE,
+            DAY,
+            3 * DAY,
+            16 * DAY,
+        ]));
+        (
+            Actor::Node,
+            if self.chance(10) {
+                Action::OutageEnd(OutageEnd { since })
+            } else {
+                Action::Tick(Tick)
+            },
+        )
+    }
+
+    /// Chooses a report about an order's payment. Most often it answers the call that the order waits for.
+    pub(super) fn report(&mut self, order: &Order) -> Action {
+        let (id, attempt) = (order.id, order.payment.attempt);
+        let provider = order.payment.method.as_ref().map_or(Provider::Stripe, |it| it.provider);
+        let said = |settlement| Action::PaymentSettle(PaymentSettle { order: id, settlement });
+        let reported =
+            |report| Action::PaymentReport(PaymentReport { order: id, provider, report });
+        match order.payment.next_call() {
+            Some(Call::Link { link, call }) => self.link_report(order, link, call),
+            _ if order.is_external() => {
+                Action::PaymentLook(PaymentLook { order: id, reason: None })
+            }
+            Some(Call::Create) => said(Settlement::Created {
+                reference: format!("pi_{}", self.fresh()),
+                client_secret: None,
+            }),
+            Some(Call::Void) => said(Settlement::Voided),
+            Some(Call::Confirm { .. } | Call::Lookup) if self.chance(30) => {
+                let declined = Settlement::Declined {
+                    attempt,
+                    code: "declined".into(),
+                    is_final: self.chance(30),
+                };
+                said(self.pick(&[declined, Settlement::Unknown { attempt }]))
+            }
+            Some(Call::Refund { capture }) => {
+                match (refunds::next_to_send(order), order.payment.capture(capture)) {
+                    (Some(refund), _) if self.chance(40) => {
+                        reported(ProviderReport::RefundRefused {
+                            refund,
+                            code: "expired_card".into(),
+                        })
+                    }
+                    (_, capture) => said(Settlement::Refunded {
+                        provider_ref: capture.map(|it| it.provider_ref.clone()).unwrap_or_default(),
+                    }),
+                }
+            }
+            _ if order.payment.capture(0).is_some_and(|it| it.provider.is_some())
+                && self.chance(80) =>
+            {
+                reported(ProviderReport::Charges(self.surprise(order).into_iter().collect()))
+            }
+            // Nothing asks a provider for the money of such an order.
+            _ if order.total == 0 || order.lacks_address() => said(Settlement::NoNews),
+            _ => {
+                let amount = if self.chance(90) { order.total } else { order.total + 1 };
+                said(Settlement::Captured {
+                    provider,
+                    provider_ref: format!("pi_{}", self.fresh()),
+                    amount,
+                })
+            }
+        }
+    }
+
+    /// Returns the order's first charge with a refund that was made at the provider, or with a dispute.
+    fn surprise(&mut self, order: &Order) -> Option<Charge> {
+        let (capture, provider_ref) = (order.payment.capture(0)?, format!("re_{}", self.fresh()));
+        let mut charge = Charge {
+            provider_ref: capture.provider_ref.clone(),
+            amount: capture.amount,
+            refunds: Vec::new(),
+            dispute: None,
+        };
+        if refunds::refundable(order) >= 100 && self.chance(60) {
+            let status = RefundStatus::Succeeded;
+            charge.refunds.push(ChargeRefund {
+                provider_ref,
+                id: None,
+                amount: 100,
+                status,
+                failure_code: None,
+            });
+        } else {
+            let status = self.pick(&[DisputeStatus::Open, DisputeStatus::Won, DisputeStatus::Lost]);
+            charge.dispute =
+                Some(Dispute { provider_ref: "dp_1".into(), status, amount: capture.amount });
+        }
+        Some(charge)
+    }
+
+    fn link_report(&mut self, order: &Order, link: u32, call: LinkCall) -> Action {
+        use LinkState::{Closed, Fulfilled, OnHold, Open, Paid};
+        let state = match call {
+            LinkCall::Open => Open,
+            LinkCall::Close | LinkCall::LastRead => self.pick(&[Closed, Closed, Closed, Paid]),
+            _ => self.pick(&[Open, Paid, Paid, Fulfilled, OnHold, Closed]),
+        };
+        let total = Some(order.total + i64::from(call != LinkCall::Open && self.chance(10)));
+        let seen = ExternalOrderState {
+            state,
+            reference: link.to_string(),
+            number: Some("1".into()),
+            total,
+            shop: None,
+        };
+        let url = (call == LinkCall::Open).then(|| Sealed(vec![1; 40]));
+        Action::LinkReport(LinkReport { order: order.id, link, call, seen, url })
+    }
+}

@@ -1,0 +1,235 @@
+//! The shop of a random history, and the changes that staff make to it as a whole.
+
+use firstcome_domain::command::*;
+use firstcome_domain::extension::row::ExtensionLength;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::label::LabelScope;
+use firstcome_domain::product::{Product, ProductExtra};
+use firstcome_domain::sale::Sale;
+use firstcome_domain::settings::row::{Settings, SettingsExtra};
+use firstcome_domain::shop::{Pages, Profile, ShippingRule};
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::user::{Account, User};
+use firstcome_domain::value::{CountryCode, EmailIndex, Money, Sealed};
+use firstcome_domain::{Outcome, ProductId, SaleId, UserId, View as _};
+
+use super::{ADMIN, DAY, History, MINUTE};
+use crate::{fixture, samples};
+
+const LAMP: ProductId = ProductId::new(1);
+const PRE_ORDER: ProductId = ProductId::new(6);
+const HOODIE: ProductId = ProductId::new(7);
+const SIZES: [ProductId; 2] = [ProductId::new(8), ProductId::new(9)];
+const LAMP_SALE: SaleId = SaleId::new(1);
+const HOODIE_SALE: SaleId = SaleId::new(2);
+const CUSTOMERS: u8 = 8;
+
+/// The name, the price and the tax rate of each product, and whether it needs no parcel.
+const PRODUCTS: [(&str, i64, u16, bool); 7] = [
+    ("Lamp", 1_000, 1_900, false),
+    ("Mug", 333, 700, false),
+    ("Sticker", 0, 1_900, false),
+    ("Ticket", 2_500, 700, true),
+    ("Free pass", 0, 0, true),
+    ("Record", 1_990, 1_900, false),
+    ("Hoodie", 4_900, 1_900, false),
+];
+
+fn price(amount: i64) -> Money {
+    Money { amount, ..fixture::product(LAMP, 0).price }
+}
+
+impl History {
+    pub(super) fn set_up(&mut self, level: Level) {
+        fixture::raises(level).for_each(|raise| self.must(raise));
+        for number in 1..=CUSTOMERS {
+            let account = Account { email_index: EmailIndex([number; 32]), ..samples::account() };
+            let (data_key, account) = (Some(Sealed(vec![number; 66])), Some(account));
+            self.memory.put(User {
+                data_key,
+                account,
+                ..User::unknown(UserId::new(number.into()))
+            });
+        }
+        for (id, (name, amount, rate, no_shipping)) in (1..).map(ProductId::new).zip(PRODUCTS) {
+            let extra = ProductExtra {
+                tax_basis_points: Some(rate),
+                is_final_sale: no_shipping && self.chance(50),
+                ships_from: (id == PRE_ORDER).then(|| Date::of(self.now.plus(10 * DAY))),
+                ..ProductExtra::default()
+            };
+            let product = fixture::product(id, if id == HOODIE { 0 } else { 60 });
+            let (name, price) = (name.to_owned(), price(amount));
+            self.must(Action::ProductCreate(ProductCreate {
+                name,
+                price,
+                no_shipping,
+                extra,
+                ..product
+            }));
+        }
+        for (id, size) in SIZES.into_iter().zip(["M", "L"]) {
+            let (options, extra) =
+                ([("Size".to_owned(), size.to_owned())].into(), VariantCreateExtra::default());
+            let variant = VariantCreate {
+                id,
+                parent: HOODIE,
+                options,
+                sku: None,
+                price: None,
+                stock: 5,
+                extra,
+            };
+            self.must(Action::VariantCreate(variant));
+        }
+        let sizes = SIZES.map(|id| (id, 2)).to_vec();
+        for (id, product, units, variants) in
+            [(LAMP_SALE, LAMP, 2, Vec::new()), (HOODIE_SALE, HOODIE, 0, sizes)]
+        {
+            let sale = fixture::sale(id, product, units);
+            self.must(Action::SaleCreate(SaleCreate {
+                variants,
+                waitlist: true,
+                per_customer_limit: 2,
+                ..sale
+            }));
+        }
+        let (profile, settings) = (self.new_profile(), self.new_settings());
+        self.must(profile);
+        self.must(settings);
+    }
+
+    fn must(&mut self, action: Action) {
+        let outcome = self.apply(&Command::new(ADMIN, action)).outcome;
+        assert!(matches!(outcome, Outcome::Done(_)), "the shop could not be set up: {outcome:?}");
+    }
+
+    pub(super) fn some_customer(&mut self) -> UserId {
+        UserId::new(1 + self.below(CUSTOMERS.into()) as u128)
+    }
+
+    /// Picks the sale of a plain product or of one size.
+    pub(super) fn some_sale(&mut self) -> PoolId {
+        let sizes = self.memory.get::<Sale>(HOODIE_SALE).map(|it| it.extra.variants.clone());
+        PoolId::Sale(self.pick(&[sizes.unwrap_or_default(), vec![LAMP_SALE]].concat()))
+    }
+
+    /// Picks a sale, or the general stock of a product without sizes.
+    pub(super) fn some_pool(&mut self) -> PoolId {
+        if self.chance(35) {
+            self.some_sale()
+        } else {
+            PoolId::Product(ProductId::new(1 + self.below(6) as u128))
+        }
+    }
+
+    pub(super) fn some_size(&mut self) -> PoolId {
+        PoolId::Product(self.pick(&SIZES))
+    }
+
+    /// Chooses a command of staff that names no order, but may change orders or what can be done with them.
+    pub(super) fn change_of_shop(&mut self) -> Action {
+        let (sale, id) = (self.pick(&[LAMP_SALE, HOODIE_SALE]), self.some_customer());
+        let if_version = self.memory.get::<User>(id).map_or(0, |it| it.row.version);
+        let reason = Sealed(vec![1; 40]);
+        match self.below(24) {
+            0..3 => self.new_profile(),
+            3..5 => self.new_settings(),
+            5..10 => {
+                let extra = AddressExportExtra { labels: Some(LabelScope::default()) };
+                Action::AddressExport(AddressExport { orders: "all".into(), reason, extra })
+            }
+            10..14 => Action::UserManage(UserManage {
+                id,
+                if_version,
+                role: None,
+                blocked: Some(self.chance(50)),
+            }),
+            14 => Action::UserErase(UserErase { id, if_version: None }),
+            15..17 => {
+                let more = self.pick(&[
+                    ExtensionLength::Add(30 * MINUTE),
+                    ExtensionLength::Until(self.now.plus(DAY)),
+                ]);
+                Action::OrderExtend(OrderExtend { target: ExtensionTarget::Sale(sale), more })
+            }
+            17 => Action::SaleCallOff(SaleCallOff {
+                id: sale,
+                reason: "The goods never came.".into(),
+            }),
+            18 => Action::SaleClose(SaleClose { id: sale, if_version: None }),
+            19 => Action::SaleRefundRetry(SaleRefundRetry { id: sale, reason: None }),
+            20..22 => {
+                let (pool, adjustment) = (self.some_sale(), Adjustment::In);
+                Action::StockAdjust(StockAdjust { pool, adjustment, quantity: 1, note: None })
+            }
+            _ => self.new_shipping_day(),
+        }
+    }
+
+    fn new_profile(&mut self) -> Action {
+        let version = self.fresh();
+        let rule = |country, fee| ShippingRule {
+            countries: vec![CountryCode::new(country)],
+            fee: price(fee),
+            free_from: None,
+        };
+        let has_fees = self.chance(70);
+        let profile = Profile {
+            url: Some("https://shop.example".into()),
+            shipping: if has_fees { vec![rule("DE", 490), rule("AT", 990)] } else { Vec::new() },
+            withdrawal: self.chance(70),
+            payment_instructions: self
+                .chance(75)
+                .then(|| "IBAN DE02 1203 0000 0000 2020 51".into()),
+            delivery_time: Some(format!("{version} days")),
+            pages: Pages {
+                terms: Some(format!("Terms {version}")),
+                returns: Some(format!("Returns {version}")),
+                privacy: None,
+            },
+            ..Profile::default()
+        };
+        Action::ShopUpdate(ShopUpdate { if_version: self.memory.shop().row.version, profile })
+    }
+
+    fn new_settings(&mut self) -> Action {
+        let old = self.memory.settings();
+        let settings = Settings {
+            pay_within_ms: self.pick(&[15 * MINUTE, 5 * DAY, 5 * DAY]),
+            ship_after_ms: self.pick(&[None, Some(DAY)]),
+            deliver_after_ms: self.pick(&[None, Some(2 * DAY)]),
+            return_after_ms: self.pick(&[None, None, Some(DAY)]),
+            return_window_ms: self.pick(&[DAY, 14 * DAY]),
+            refund_limit: self.pick(&[None, Some(1_200)]),
+            ..old
+        };
+        let extra = SettingsExtra {
+            is_checkout_external: self.chance(15),
+            // The daily limit would drop mails that tests look for.
+            buyer_mails_per_day: Some(1_000),
+            ..SettingsExtra::default()
+        };
+        let update = SettingsUpdate { if_version: old.row.version, settings };
+        Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra })
+    }
+
+    fn new_shipping_day(&mut self) -> Action {
+        let ahead = self.pick(&[0, 5 * DAY, 30 * DAY]);
+        Action::ProductUpdate(ProductUpdate {
+            id: PRE_ORDER,
+            if_version: self.memory.get::<Product>(PRE_ORDER).map_or(0, |it| it.row.version),
+            name: None,
+            description: None,
+            image_url: None,
+            no_shipping: None,
+            price: None,
+            waitlist: None,
+            extra: ProductChanges {
+                ships_from: Some(Some(Date::of(self.now.plus(ahead)))),
+                ..ProductChanges::default()
+            },
+        })
+    }
+}
