@@ -8,6 +8,7 @@ use firstcome_domain::command::DigestSend;
 use firstcome_domain::digest::row::COUNTED_MAX;
 use firstcome_domain::digest::{Digest, Waiting};
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::order::unpaid::awaiting_transfer;
 use firstcome_domain::order::{Concern, Order, Status};
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::{Action, Command, Feature, Millis, View as _};
@@ -45,7 +46,11 @@ pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
         let action = Action::DigestSend(DigestSend(digest));
         let command = Command::by_node(action);
         // After a failure the mail is still due, so the next round repeats it.
-        if digest.waiting == Waiting::default() || node.propose(command).await.is_ok() {
+        let awaits_transfer =
+            node.read(|rows| !awaiting_transfer(rows, 1).is_empty()).unwrap_or(true);
+        if (digest.waiting == Waiting::default() && !awaits_transfer)
+            || node.propose(command).await.is_ok()
+        {
             counted = Some(digest.morning);
         }
     }
@@ -75,7 +80,7 @@ fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> 
 }
 
 /// Counts the orders and payments that are waiting for staff, as on the console's start page. Each
-/// count stops at `COUNTED_MAX`. The orders to ship exclude those with an open withdrawal, and
+/// count stops at `COUNTED_MAX`. The orders to ship exclude those with an open withdrawal or request to cancel, and
 /// pre-orders that are not due by `today`.
 fn waiting(rows: &ReadView, today: Date) -> Waiting {
     let all = OrderFilter::default();
@@ -91,11 +96,18 @@ fn waiting(rows: &ReadView, today: Date) -> Waiting {
         u32::try_from(page.items.len()).unwrap_or(COUNTED_MAX)
     };
     Waiting {
-        to_ship: count(rows, to_ship, |it| !it.has_open_withdrawal()),
+        to_ship: count(rows, to_ship, |it| {
+            !it.has_open_withdrawal() && !it.has_open_cancellation()
+        }),
         withdrawals: count(rows, listed(&[Concern::Withdrawal]), |_| true),
         listed: count(
             rows,
-            listed(&[Concern::LabelOutdated, Concern::CalledOff, Concern::RefundHeld]),
+            listed(&[
+                Concern::LabelOutdated,
+                Concern::CalledOff,
+                Concern::RefundHeld,
+                Concern::CancellationRequested,
+            ]),
             |_| true,
         ),
         returns: count(rows, OrderFilter { status: Some(Status::ReturnRequested), ..all }, |_| {

@@ -1,20 +1,28 @@
 //! Renders the daily mail that tells admins what is waiting.
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::digest::Waiting;
 use firstcome_domain::digest::row::COUNTED_MAX;
+use firstcome_domain::order::Order;
 use firstcome_domain::value::Language;
 use firstcome_i18n::text;
 
 use super::block::Block;
+use super::order::name_of;
 use super::storefront::Page;
 use super::{Email, Storefront};
 
-/// Renders the daily mail to an admin, with the number of items waiting in each list.
+/// The most awaited transfers that the mail lists.
+pub(super) const TRANSFERS_MAX: usize = 20;
+
+/// Renders the daily mail to an admin, with the number of items waiting in each list, and the orders whose
+/// transfers are `awaited`.
 pub(super) fn render(
     recipient: String,
     language: Language,
     shop: &Storefront,
     waiting: Waiting,
+    awaited: &[Order],
 ) -> Email {
     let (locale, name) = (shop.locale(language), shop.name.as_str());
     let lists = [
@@ -28,8 +36,28 @@ pub(super) fn render(
     let line = |(label, count): (String, u32)| {
         format!("{label}: {count}{}", if count >= COUNTED_MAX { "+" } else { "" })
     };
-    let lines = lists.into_iter().filter(|it| it.1 > 0).map(line).collect();
-    let mut body = vec![Block::List { heading: text!(locale, "mail-digest-heading"), lines }];
+    let transfer = |order: &Order| {
+        let missing = MoneyBody::of(order.amount_missing(), order.currency);
+        let amount = locale.money(missing.amount, missing.exponent(), &missing.currency);
+        let time = locale.date_time(order.pay_by?.get(), &shop.zone);
+        Some(text!(
+            locale,
+            "mail-digest-transfer",
+            order = name_of(order),
+            amount = amount,
+            time = time
+        ))
+    };
+    let sections: [(_, Vec<_>); 2] = [
+        (
+            text!(locale, "mail-digest-heading"),
+            lists.into_iter().filter(|it| it.1 > 0).map(line).collect(),
+        ),
+        (text!(locale, "mail-digest-transfers"), awaited.iter().filter_map(transfer).collect()),
+    ];
+    let sections = sections.into_iter().filter(|(_, lines)| !lines.is_empty());
+    let mut body: Vec<_> =
+        sections.map(|(heading, lines)| Block::List { heading, lines }).collect();
     body.extend(shop.button(text!(locale, "mail-digest-link"), Page::Console));
     body.push(Block::Text(text!(locale, "mail-digest-outro")));
     Email::new(recipient, locale, shop, text!(locale, "mail-digest-subject", shop = name), body)

@@ -365,7 +365,8 @@ impl Writer<'_> {
                     + failed.max(0);
             let money = self.money(Money { amount, currency: order.currency });
             let is_unpaid = order.paid_at().is_none() && payment.captures.is_empty();
-            let may_have_sent = is_unpaid && self.shop.has_asked_for_transfer(order);
+            let may_have_sent =
+                is_unpaid && order.may_get_transfer(self.shop.payment_instructions.is_some());
             let is_taken = has(order, |it| it.is_called_off);
             let main = match payment.status {
                 _ if order.is_external() && (!is_taken || !order.status.is_terminal()) => {

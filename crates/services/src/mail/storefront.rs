@@ -2,7 +2,6 @@
 
 use firstcome_api_types::image;
 use firstcome_domain::WaitlistEntryId;
-use firstcome_domain::order::Order;
 use firstcome_domain::product::Product;
 use firstcome_domain::shop::{Profile, Seller};
 use firstcome_domain::{ImageId, OrderId, SaleId};
@@ -121,13 +120,11 @@ impl Storefront {
         Some(Block::Button { label, url })
     }
 
-    /// Returns whether the buyer of an order was shown how to pay by bank transfer, or may have
-    /// been. That holds if the order records it, or if the shop offers transfers and the order is
-    /// not free, not handled by an external shop, and not an uncommitted reservation.
-    pub(super) fn has_asked_for_transfer(&self, order: &Order) -> bool {
-        let is_offered = self.payment_instructions.is_some() && order.total > 0;
-        order.extra.is_transfer_asked
-            || (is_offered && !order.is_external() && !order.is_uncommitted())
+    /// Returns a copy whose mails have no link to the withdrawal function.
+    pub(super) fn without_withdrawal(&self) -> Self {
+        let mut shop = self.clone();
+        shop.legal_pages.retain(|(_, path)| *path != "withdrawal");
+        shop
     }
 
     pub(super) fn logo_url(&self) -> Option<String> {

@@ -3,14 +3,14 @@
 //! Each function writes a body and returns the id of its subject, or `None` if the notice is out of
 //! date.
 
-use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
 use firstcome_domain::effect::row::OrderNotice;
-use firstcome_domain::order::{EndReason, Line, Order, Status};
-use firstcome_domain::payment::facts::RefundReason;
+use firstcome_domain::order::{Delivery, EndReason, Evidence, Line, Order, Status};
+use firstcome_domain::payment::balance::TransferStatus;
+use firstcome_domain::payment::facts::RefundStatus;
 
 use super::writer::Writer;
-use super::{OrderFacts, Topic, refunds, stage, withdrawal};
+use super::{OrderFacts, Topic, refunds, withdrawal};
 
 type Subject = &'static str;
 
@@ -29,7 +29,9 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Entered(Status::Expired) => expired(w, order),
         Topic::Entered(Status::Canceled) => canceled(w, order),
         Topic::Entered(Status::Returned) => returned(w, order),
-        Topic::Entered(Status::PaymentPending) => return placed(w, facts),
+        Topic::Entered(Status::PaymentPending) | Topic::Changed(OrderNotice::AddressWanted) => {
+            return placed(w, facts);
+        }
         Topic::Changed(OrderNotice::AddressChanged) => address_changed(w, facts)?,
         Topic::Changed(OrderNotice::TrackingChanged) => tracking_changed(w, order)?,
         Topic::Changed(OrderNotice::Refund(id)) => {
@@ -46,13 +48,19 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             "mail-order-units-removed-subject"
         }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
-        Topic::Changed(OrderNotice::AddressWanted) if order.lacks_address() => {
-            return placed(w, facts);
+        Topic::Changed(OrderNotice::CancellationRequested) => {
+            w.say_exact_time("mail-cancellation-requested", order.extra.cancellation.as_ref()?.at);
+            "mail-cancellation-requested-subject"
         }
-        // No mail: the address is no longer missing, a return request has a notice of its own, and
-        // `Confirmed` needs none.
-        Topic::Changed(OrderNotice::AddressWanted)
-        | Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
+        Topic::Changed(OrderNotice::CancellationRejected) => {
+            let verdict = order.extra.cancellation.as_ref()?.verdict.as_ref()?;
+            w.say("mail-cancellation-rejected");
+            w.say_with("mail-order-reason", "reason", verdict.reason.as_ref()?);
+            w.say("mail-order-questions");
+            "mail-cancellation-rejected-subject"
+        }
+        // A return request has a notice of its own, and `Confirmed` needs none.
+        Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::TotalChanged) => {
             say_balance(w, order);
             w.say("mail-order-total-changed");
@@ -68,10 +76,7 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         }
         Topic::Changed(OrderNotice::TransferReversed) => {
             w.say("mail-order-transfer-reversed");
-            match order.payment.owed() {
-                0 => w.say("mail-order-nothing-owed"),
-                owed => w.say_amount("mail-order-still-owed", owed),
-            }
+            refunds::write_owed(w, order, "mail-order-nothing-owed");
             "mail-order-correction-subject"
         }
         Topic::Changed(OrderNotice::PaidLate) => {
@@ -171,7 +176,9 @@ fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     // If staff have reversed the transfer meanwhile, the mail about the reversal replaces this one.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
     say_balance(w, order);
-    if order.extra.is_reservation && !order.extra.is_transfer_asked {
+    let transfers = order.payment.extra.balance.as_ref().map_or(0, |it| it.transfers.len());
+    let is_first = order.extra.bound.map_or(transfers == 1, |it| it == order.row.updated);
+    if order.extra.is_reservation && !order.extra.is_transfer_asked && is_first {
         // The money has committed the buyer, who has had no confirmation of the order.
         confirm_unpaid(w, facts, "mail-order-rest-by")?;
     } else {
@@ -210,10 +217,7 @@ fn unless_reserved(order: &Order, subject: Subject) -> Subject {
 /// longer waits for payment.
 fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let order = &facts.order;
-    if order.payment.deposit() > 0 {
-        // A mail about the old order has promised to pay this money back.
-        w.say_amount("mail-order-carried-over", order.payment.deposit());
-    }
+    say_carried_over(w, order);
     w.say_with("mail-order-reinstated", "expired", facts.replaces.as_ref()?);
     if order.awaits_commitment() {
         ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
@@ -221,6 +225,15 @@ fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
         confirm_unpaid(w, facts, "mail-order-reinstated-pay-by")?;
     }
     Some("mail-order-reinstated-subject")
+}
+
+/// Says that the money of the order that this one replaces now counts towards it, if there is any. A mail
+/// about that order has promised to pay it back.
+fn say_carried_over(w: &mut Writer<'_>, order: &Order) {
+    let mut transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
+    if let Some(moved) = transfers.find(|it| it.status == TransferStatus::CarriedOver) {
+        w.say_amount("mail-order-carried-over", moved.amount);
+    }
 }
 
 /// Appends an unpaid order's prices, what the buyer must do by when, and a button to the order.
@@ -233,19 +246,19 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
 }
 
 /// Ends the mail with a request for payment, the address, the delivery time, the legal texts and
-/// the link to the order. Every mail that confirms a binding but unpaid order uses this, so a buyer
-/// may get them more than once. `deadline` is the message id of the sentence with the payment
+/// the link to the order. This is for the mail that confirms a binding but unpaid order.
+/// `deadline` is the message id of the sentence with the payment
 /// deadline. Returns `None` if the order no longer waits for payment.
 fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Option<()> {
-    let (order, profile) = (&facts.order, &facts.shop.profile);
+    let order = &facts.order;
     let link = say_next_step(w, order, deadline)?;
     if let Some(address) = &facts.address {
         w.address(address);
     }
-    if let Some(time) = profile.delivery_time.as_ref().filter(|_| order.needs_shipping()) {
+    if let Some(time) = facts.agreed.delivery_time.as_ref().filter(|_| order.needs_shipping()) {
         w.say_with("delivery-time", "time", time);
     }
-    w.legal_texts(&profile.pages);
+    w.legal_texts(&facts.agreed);
     w.link(link);
     Some(())
 }
@@ -291,15 +304,18 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     if let Some(expired) = &facts.replaces {
         w.say_with("mail-order-replaces", "expired", expired);
     }
+    say_carried_over(w, order);
     if order.amount_due() != order.total {
         w.say_amount("mail-order-accepted-amount", order.amount_due());
     }
-    // Money beyond the total gets no mail of its own if it came with the payment, or before it.
-    let surplus = order.payment.extra.refunds.iter().find(|it| {
-        let is_transfer = order.payment.capture(it.capture).is_some_and(|it| it.provider.is_none());
-        it.capture == 1 && is_transfer && it.created_at == order.entered_at
-    });
-    if let Some(surplus) = surplus {
+    // Money beyond the total has no mail of its own if it came with the payment, or before it.
+    let beyond = order
+        .payment
+        .extra
+        .refunds
+        .iter()
+        .find(|it| it.capture == 1 && it.status == RefundStatus::Pending);
+    if let Some(surplus) = beyond {
         w.say_amount("mail-order-surplus", surplus.amount);
         refunds::write_way_back(w, order, surplus.capture);
     }
@@ -313,7 +329,7 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
         if parcel().any(|line| line.extra.ships_from != order.ships_from()) {
             w.say("order-all-waits");
         }
-        if let Some(time) = &facts.shop.profile.delivery_time {
+        if let Some(time) = &facts.agreed.delivery_time {
             w.say_with("delivery-time", "time", time);
         }
         w.say("mail-order-until-shipped");
@@ -326,7 +342,7 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     } else {
         w.say_span("mail-order-return-window", facts.return_window_ms);
     }
-    w.legal_texts(&facts.shop.profile.pages);
+    w.legal_texts(&facts.agreed);
     subject
 }
 
@@ -338,7 +354,18 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     }
     // Only staff enter tracking details, so these prove that the order was shipped.
     let has_tracking = order.tracking_no.is_some() || order.extra.carrier.is_some();
-    if stage(order).is_assumed && !has_tracking {
+    if order
+        .extra
+        .cancellation
+        .as_ref()
+        .and_then(|it| it.verdict.as_ref())
+        .is_some_and(|it| it.reason.is_none())
+    {
+        w.say("order-cancellation-too-late");
+    }
+    let is_reported =
+        order.shipped_at().is_some() || order.delivery() == Delivery::Arrived(Evidence::Reported);
+    if !is_reported && !has_tracking {
         w.say("mail-order-shipping-assumed");
         return Some("mail-order-shipping-assumed-subject");
     }
@@ -351,10 +378,10 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 /// Writes the mail about a delivered order, with its return deadline. Returns `None` if the order
 /// needs no shipping, or is no longer in that stage.
 fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
-    let stage = stage(order);
+    let stage = order.stage();
     let is_news = order.needs_shipping() && stage.status == Status::Delivered;
     let return_by = stage.due_at.filter(|_| is_news)?;
-    let subject = if stage.is_assumed {
+    let subject = if order.delivery() != Delivery::Arrived(Evidence::Reported) {
         w.say("mail-order-delivered-assumed");
         w.tracking();
         "mail-order-delivered-assumed-subject"
@@ -363,7 +390,11 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
         "mail-order-delivered-subject"
     };
     w.items("mail-order-items", in_parcel);
-    if order.lines.iter().any(|line| line.returnable_units() > 0) {
+    // The report of a delivery can come after the period for returning it has ended.
+    let is_over = return_by <= order.row.updated.now.plus(1);
+    if is_over {
+        w.say("mail-order-return-over");
+    } else if order.lines.iter().any(|line| line.returnable_units() > 0) {
         // A period of whole days ends at midnight, which a reader could take for the end of the next day.
         let is_whole_days = order.extra.withdrawal_period.is_some();
         w.say_time("mail-order-return-by", return_by.plus(-i64::from(is_whole_days)));
@@ -396,11 +427,14 @@ fn payment_failed(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 /// Writes the mail about an expired order or reservation.
 fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
-    w.say(match (order.is_uncommitted(), order.total) {
-        (true, _) => "mail-order-reservation-expired",
-        // A free order expires for lack of an address.
-        (false, 0) => "mail-order-expired-free",
-        (false, _) => "mail-order-expired",
+    w.say(if order.is_uncommitted() {
+        "mail-order-reservation-expired"
+    } else if order.total == 0 || (order.lacks_address() && order.payment.captured() >= order.total)
+    {
+        // The order was free or fully paid, so only its address was missing.
+        "mail-order-expired-free"
+    } else {
+        "mail-order-expired"
     });
     w.items("mail-order-items", |line| line.quantity);
     refunds::write_final(w, order);
@@ -447,7 +481,9 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
         // The shipping fee depends on the country.
         w.prices();
     }
-    w.earlier_label();
+    if facts.order.is_unshipped() {
+        w.earlier_label();
+    }
     w.say("mail-order-address-check");
     Some("mail-order-address-changed-subject")
 }
@@ -476,21 +512,11 @@ fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 /// Writes the mail that acknowledges a return request. It is the customer's proof, so it is sent
 /// whatever the order's status is by now.
 fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
-    const HEADING: &str = "mail-order-return-items";
     w.say_time("mail-order-return-requested", at);
-    let returnable = |line: &Line| if line.extra.is_final_sale { 0 } else { line.quantity };
-    if order.lines.iter().any(|line| line.returnable_units() > 0) {
-        w.items(HEADING, Line::returning_units);
-    } else if order.payment.extra.refunds.iter().all(|it| it.reason != RefundReason::Granted) {
-        // The return is already complete, and covered every unit.
-        w.items(HEADING, returnable);
-    } else {
-        // The order does not say how many units other refunds were for.
-        let lines = order.lines.iter().filter(|line| returnable(line) > 0);
-        w.list(HEADING, lines.map(|line| full_name(&line.name, &line.extra.options)).collect());
-    }
-    w.items("mail-order-not-returnable", final_units);
+    // A mail that was queued below feature level 6 may find the return over, and its items unknown.
     if order.status == Status::ReturnRequested {
+        w.items("mail-order-return-items", Line::returning_units);
+        w.items("mail-order-not-returnable", final_units);
         if order.needs_shipping() {
             w.return_address();
         }

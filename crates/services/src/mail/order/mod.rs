@@ -1,8 +1,9 @@
 //! Mails about orders, with the texts of `crates/i18n/locales/*/order-mails.ftl`.
 //!
-//! A notice names only its order and what happened. The mail is made from the order as it is when
-//! the mail is sent, which may be hours later. So it includes later corrections, and a notice that
-//! is out of date is not sent.
+//! A mail is made from the copy of its order that was stored when it was queued, and from the terms that
+//! the buyer agreed to. So it says the same however late it is sent. The current order only decides
+//! whether a mail that asks for an action is still needed. A mail that was queued below feature level 6
+//! has no copy, and is made from the current order.
 //!
 //! - `compose`: what each mail says; `refunds`: what it says about money that goes back
 //! - `withdrawal`: the acknowledgement of a withdrawal, and its rejection
@@ -16,13 +17,12 @@ mod writer;
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
-use firstcome_domain::effect::row::OrderNotice;
+use firstcome_domain::effect::row::{MailedOrder, Notice, OrderNotice};
 use firstcome_domain::extension::lazy;
-use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
-use firstcome_domain::shop::Shop;
-use firstcome_domain::{OrderId, RowSource, View as _};
+use firstcome_domain::shop::agreed::Agreed;
+use firstcome_domain::{EffectId, OrderId, RowSource, View as _};
 use firstcome_i18n::Locale;
 
 use self::writer::Writer;
@@ -40,6 +40,39 @@ pub(super) enum Topic {
 }
 
 impl Topic {
+    /// Returns whether this mail asks for something that the order no longer needs. `then` is the order that
+    /// the mail is made from, and `now` the current one.
+    fn is_needless(self, then: &Order, now: &Order) -> bool {
+        use OrderNotice::{
+            AddressWanted, BalanceChanged, Extended, Reinstated, Reminder, TotalChanged,
+        };
+        let is_done = now.status != Status::PaymentPending
+            || (then.awaits_commitment() && !now.awaits_commitment());
+        match self {
+            Self::Promoted
+            | Self::Entered(Status::PaymentPending)
+            | Self::Changed(BalanceChanged | Extended | Reinstated | Reminder | TotalChanged) => {
+                is_done
+            }
+            Self::Changed(AddressWanted) => is_done || !now.lacks_address(),
+            Self::Changed(OrderNotice::TransferReversed) => {
+                then.status == Status::PaymentPending && now.status != Status::PaymentPending
+            }
+            Self::Changed(OrderNotice::RefundFailed(_)) => now.payment.owed() == 0,
+            Self::Entered(_) | Self::Changed(_) => false,
+        }
+    }
+
+    /// Returns the order and the topic of a notice, if it is about an order.
+    pub(super) const fn of(notice: Notice) -> Option<(OrderId, Self)> {
+        match notice {
+            Notice::Promoted { order } => Some((order, Self::Promoted)),
+            Notice::Order { order, status } => Some((order, Self::Entered(status))),
+            Notice::OrderChanged { order, change } => Some((order, Self::Changed(change))),
+            _ => None,
+        }
+    }
+
     pub(super) const fn shows_address(self) -> bool {
         matches!(
             self,
@@ -65,29 +98,39 @@ pub(super) struct OrderFacts {
     return_window_ms: i64,
     /// The products of its lines, for their pictures.
     products: Vec<Arc<Product>>,
-    /// The profile, for its legal texts and its delivery time.
-    shop: Arc<Shop>,
+    /// The legal texts and the delivery time of the moment when the order became binding.
+    agreed: Agreed,
+    /// Staff have queued the mail again after it had failed, so later ones may have come before it.
+    is_resent: bool,
 }
 
 impl OrderFacts {
-    /// Collects the data for an order's mail: the order with its deadline extensions applied, its
-    /// products and the shop. The address and signature are left unset. Returns `None` if there is
-    /// no such order.
-    pub(super) fn read(rows: &dyn RowSource, id: OrderId) -> Option<Self> {
-        let order = rows.get::<Order>(id)?;
-        let extended = lazy::extended(rows, &order);
+    /// Collects the data for the mail `mail` about the order `now`. The address and signature are left
+    /// unset. Returns `None` if the mail is no longer needed.
+    pub(super) fn read(
+        rows: &dyn RowSource,
+        mail: EffectId,
+        topic: Topic,
+        now: &Order,
+    ) -> Option<Self> {
+        let copy = rows.get::<MailedOrder>(mail);
+        let current = || lazy::extended(rows, now).unwrap_or_else(|| now.clone());
+        let order = copy.as_ref().map_or_else(current, |it| it.order.clone());
         let name = |id| rows.get::<Order>(id).map_or_else(|| id.to_string(), |it| name_of(&it));
-        Some(Self {
+        let agreed_at = order.bound().map_or(order.row.updated.revision, |it| it.revision);
+        (!topic.is_needless(&order, now)).then(|| Self {
             address: None,
             signature: None,
-            shop: rows.shop(),
+            agreed: Agreed::at(rows, agreed_at),
+            is_resent: copy
+                .is_some_and(|it| it.is_resent && it.order.row.version != now.row.version),
             products: order.lines.iter().filter_map(|line| rows.get(line.product)).collect(),
             replaces: order.extra.reinstates.map(name),
             return_window_ms: order
                 .extra
                 .return_window_ms
                 .unwrap_or_else(|| rows.settings().return_window_ms),
-            order: extended.unwrap_or_else(|| (*order).clone()),
+            order,
         })
     }
 
@@ -101,6 +144,9 @@ impl OrderFacts {
         shop: &Storefront,
     ) -> Option<Email> {
         let mut writer = Writer::new(&self.order, &self.products, locale, shop);
+        if self.is_resent {
+            writer.say_time("mail-order-delayed", self.order.row.updated.now);
+        }
         let subject = compose::write(&mut writer, self, topic)?;
         Some(writer.finish(recipient, subject))
     }
@@ -112,15 +158,7 @@ pub(super) fn name_of(order: &Order) -> String {
     order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
 }
 
-/// Returns the order's status, when it began, when its timer is due, and whether a timer may have
-/// set it. While a return is requested, these are the values from before that request.
-fn stage(order: &Order) -> BeforeReturn {
-    let Order { status, entered_at, due_at, .. } = *order;
-    let stage = BeforeReturn { status, entered_at, due_at, is_assumed: order.extra.is_assumed };
-    let stage = order.extra.before_return.unwrap_or(stage);
-    // Level 1 does not record whether a timer set the status.
-    BeforeReturn { is_assumed: stage.is_assumed || order.number().is_none(), ..stage }
-}
-
+#[cfg(test)]
+mod history_tests;
 #[cfg(test)]
 mod tests;

@@ -66,7 +66,7 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
         ("mail-order-refund-failed", order.payment.owed() - pending - earlier_pending),
     ];
     if amounts.iter().all(|(_, amount)| *amount <= 0) {
-        w.say("mail-order-refund-none");
+        write_owed(w, order, "mail-order-refund-none");
     }
     let before = earlier_pending + sum(&earlier, RefundStatus::Succeeded);
     for (id, amount) in amounts.into_iter().chain([("mail-order-refunds-earlier", before)]) {
@@ -82,6 +82,15 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     let fee = order.extra.shipping.amount;
     if fee > 0 && back + before >= order.total {
         w.say_amount("mail-order-refund-shipping", fee);
+    }
+}
+
+/// Says how much the shop still has to pay back for the order. If that is nothing, adds the message
+/// `otherwise`.
+pub(super) fn write_owed(w: &mut Writer<'_>, order: &Order, otherwise: &str) {
+    match order.payment.owed() {
+        0 => w.say(otherwise),
+        owed => w.say_amount("mail-order-still-owed", owed),
     }
 }
 

@@ -72,7 +72,8 @@ fn facts(status: Status) -> OrderFacts {
     let address = Some(serde_json::from_value(address).unwrap());
     OrderFacts {
         signature: None,
-        shop: Arc::default(),
+        agreed: Agreed::default(),
+        is_resent: false,
         order,
         address,
         replaces: None,
@@ -217,7 +218,7 @@ Phone: +49-30-123456
 
 Everything is sent in one parcel, so it all waits for the pre-order.
 
-We will write again when it is on its way. Until then, you can change the address or cancel the order.
+We will write again when it is on its way. Until we pack it, you can change the address or cancel the order.
 
 You have the right to return your order within 14 days of delivery, except for items marked as not \
 returnable.
@@ -378,7 +379,7 @@ fn no_refund_is_promised_for_money_that_was_not_taken() {
 }
 
 #[test]
-fn a_return_is_acknowledged_with_its_items_even_after_it_is_done() {
+fn a_return_is_acknowledged_with_its_items_unless_a_mail_of_level_5_finds_it_over() {
     let mut facts = facts(Status::ReturnRequested);
     facts.order.lines[0].extra.refunded_quantity = 1;
     let said = [
@@ -388,9 +389,7 @@ fn a_return_is_acknowledged_with_its_items_even_after_it_is_done() {
     ];
     facts.says(RETURN, &said, &[]);
     (facts.order.status, facts.order.lines[0].extra.refunded_quantity) = (Status::Confirmed, 2);
-    facts.says(RETURN, &["returning:\n2 x Lamp\n\n"], &["Please send"]);
-    facts.refund(125_000, RefundReason::Granted, RefundStatus::Succeeded);
-    facts.says(RETURN, &["returning:\nLamp\n\n"], &[]);
+    facts.says(RETURN, &[said[0]], &["returning", "Please send"]);
 }
 
 #[test]

@@ -22,7 +22,7 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
             w.say_amount("mail-order-refund-pending", statement.refund);
             refunds::write_way_back(w, order, 0);
         }
-        WithdrawalEffect::Refunded => w.say("mail-order-refund-none"),
+        WithdrawalEffect::Refunded => refunds::write_owed(w, order, "mail-order-refund-none"),
         WithdrawalEffect::ReturnRequested if order.status == Status::ReturnRequested => {
             if order.needs_shipping() {
                 w.return_address();

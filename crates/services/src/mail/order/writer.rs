@@ -9,7 +9,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
 use firstcome_domain::order::{Line, Order};
 use firstcome_domain::product::Product;
-use firstcome_domain::shop::Pages;
+use firstcome_domain::shop::agreed::Agreed;
 use firstcome_i18n::{Args, Locale, text};
 
 use super::name_of;
@@ -96,7 +96,7 @@ impl<'a> Writer<'a> {
     /// Returns whether the buyer was shown how to pay by bank transfer, or may have been, and so
     /// may have sent one.
     pub(super) fn may_have_transferred(&self) -> bool {
-        self.shop.has_asked_for_transfer(self.order)
+        self.order.may_get_transfer(self.shop.payment_instructions.is_some())
     }
 
     /// Adds a warning that the parcel may still ship with an outdated label, if the order already
@@ -164,10 +164,10 @@ impl<'a> Writer<'a> {
 
     /// Attaches the terms and the returns policy, as far as the shop has them. A link would not do, because
     /// the shop can change the page behind it.
-    pub(super) fn legal_texts(&mut self, pages: &Pages) {
+    pub(super) fn legal_texts(&mut self, agreed: &Agreed) {
         let files = [
-            (text!(self.locale, "mail-file-terms"), &pages.terms),
-            (text!(self.locale, "mail-file-returns"), &pages.returns),
+            (text!(self.locale, "mail-file-terms"), &agreed.terms),
+            (text!(self.locale, "mail-file-returns"), &agreed.returns),
         ];
         for (name, content) in files {
             let media_type = "text/plain; charset=utf-8";
@@ -224,7 +224,15 @@ impl<'a> Writer<'a> {
             subject = text!(self.locale, "mail-order-test-subject", subject = subject);
             self.body.insert(0, Block::Text(text!(self.locale, "mail-order-test")));
         }
-        Email::new(recipient, self.locale, self.shop, subject, self.body)
+        // A reservation is no contract, so there is nothing to withdraw from.
+        let of_reservation = self.order.is_uncommitted().then(|| self.shop.without_withdrawal());
+        Email::new(
+            recipient,
+            self.locale,
+            of_reservation.as_ref().unwrap_or(self.shop),
+            subject,
+            self.body,
+        )
     }
 
     fn message(&self, id: &str, variable: Option<(&str, &str)>) -> String {

@@ -1,15 +1,16 @@
-//! Builds the mail of an effect from the current rows.
+//! Builds the mail of an effect.
 
 use firstcome_domain::alarm::{AlarmMails, MailedAlarm};
-use firstcome_domain::digest::Digest;
+use firstcome_domain::digest::{Digest, Waiting};
 use firstcome_domain::effect::row::AdminNotice;
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
-use firstcome_domain::order::Status;
+use firstcome_domain::order::unpaid::awaiting_transfer;
+use firstcome_domain::order::{Order, Status};
 use firstcome_domain::shop_name::ShopNames;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Language;
-use firstcome_domain::{OrderId, UserId, View};
+use firstcome_domain::{EffectId, OrderId, UserId, View};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_secrets::seal::open_letter;
 use firstcome_storage::query::ReadView;
@@ -46,19 +47,24 @@ impl MailWorker {
                 let letter = serde_json::from_slice::<Letter>(&plain);
                 Ok(letter.map_err(|_| ComposeError::Failed("unreadable"))?.render(&shop))
             }
-            Mail::Notice { user, notice } => self.notice(*user, *notice, &shop),
+            Mail::Notice { user, notice } => self.notice(effect.id, *user, *notice, &shop),
         }
     }
 
     /// Renders the mail for `notice`, addressed to the user's current e-mail address.
-    fn notice(&self, id: UserId, notice: Notice, shop: &Storefront) -> Result<Email, ComposeError> {
+    fn notice(
+        &self,
+        mail: EffectId,
+        id: UserId,
+        notice: Notice,
+        shop: &Storefront,
+    ) -> Result<Email, ComposeError> {
         let user = self.read(|rows| rows.get::<User>(id))?;
         let user = user.ok_or(ComposeError::Failed("no_account"))?;
         let opened =
             UnlockedAccount::of(&self.keys, &user).map_err(|_| ComposeError::KeyMissing)?;
         let opened = opened.ok_or(ComposeError::Failed("no_account"))?;
         let recipient = opened.email().map_err(|_| ComposeError::KeyMissing)?.as_str().to_owned();
-        let of_order = |id, topic| self.order_mail(id, topic, &opened, &recipient, shop);
         let of_mailing = |topic| {
             let ring = self.keys.ring().ok_or(ComposeError::KeyMissing)?;
             let (locale, keys) = (shop.locale(opened.account.language), &ring.own.fairness);
@@ -80,7 +86,17 @@ impl MailWorker {
                 let latest =
                     self.read(|rows| rows.get::<Digest>(()))?.filter(|it| it.morning == morning);
                 let waiting = latest.ok_or(ComposeError::Obsolete)?.waiting;
-                return Ok(digest::render(recipient, opened.account.language, shop, waiting));
+                let awaited = self.read(|rows| awaiting_transfer(rows, digest::TRANSFERS_MAX))?;
+                if waiting == Waiting::default() && awaited.is_empty() {
+                    return Err(ComposeError::Obsolete);
+                }
+                return Ok(digest::render(
+                    recipient,
+                    opened.account.language,
+                    shop,
+                    waiting,
+                    &awaited,
+                ));
             }
             Notice::Reminder { sale, opens_at } => {
                 let queued = reminder::Queued { sale, customer: id, opens_at };
@@ -107,10 +123,9 @@ impl MailWorker {
             Notice::SessionReuse => Template::SessionReuse,
             Notice::SecondFactorChanged => Template::SecondFactorChanged,
             Notice::SecondFactorGuessed => Template::SecondFactorGuessed,
-            Notice::Promoted { order } => return of_order(order, Topic::Promoted),
-            Notice::Order { order, status } => return of_order(order, Topic::Entered(status)),
-            Notice::OrderChanged { order, change } => {
-                return of_order(order, Topic::Changed(change));
+            Notice::Promoted { .. } | Notice::Order { .. } | Notice::OrderChanged { .. } => {
+                let about = Topic::of(notice).ok_or(ComposeError::Failed("no_order"))?;
+                return self.order_mail(mail, about, &opened, &recipient, shop);
             }
         };
         Ok(Letter { recipient, language: opened.account.language, template }.render(shop))
@@ -118,18 +133,20 @@ impl MailWorker {
 
     fn order_mail(
         &self,
-        id: OrderId,
-        topic: Topic,
+        mail: EffectId,
+        (id, topic): (OrderId, Topic),
         owner: &UnlockedAccount<'_>,
         recipient: &str,
         shop: &Storefront,
     ) -> Result<Email, ComposeError> {
-        let facts = self.read(|rows| OrderFacts::read(rows, id))?;
-        let mut facts = facts.ok_or(ComposeError::Failed("no_order"))?;
-        if topic == Topic::Promoted && facts.order.status == Status::Expired {
+        let now =
+            self.read(|rows| rows.get::<Order>(id))?.ok_or(ComposeError::Failed("no_order"))?;
+        if topic == Topic::Promoted && now.status == Status::Expired {
             // Staff should know: the customer lost their turn without having heard of it.
             return Err(ComposeError::Failed("order_over"));
         }
+        let facts = self.read(|rows| OrderFacts::read(rows, mail, topic, &now))?;
+        let mut facts = facts.ok_or(ComposeError::Obsolete)?;
         if let Some(sealed) = facts.order.address.as_ref().filter(|_| topic.shows_address()) {
             let address = owner.key.open_address(sealed);
             facts.address = Some(address.ok_or(ComposeError::Failed("unreadable"))?);
