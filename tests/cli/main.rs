@@ -39,6 +39,7 @@ mod member_retries;
 mod monitoring;
 mod node;
 mod odd_arguments;
+mod old_orders;
 mod older_node;
 mod order_archive;
 mod orders;

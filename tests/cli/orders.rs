@@ -241,3 +241,38 @@ fn staff_retry_an_order_with_its_key() {
         format!("order create --product {lamp} --address-later --for usr_{:026} --key k", 1);
     assert_eq!(shop.field(&create, "id"), shop.field(&create, "id"));
 }
+
+#[test]
+fn a_short_hold_is_committed_packed_and_delivered() {
+    let shop = Shop::start();
+    shop.exits(0, "shop set payment_instructions=IBAN");
+    shop.exits(0, "settings set pay_within_seconds=432000");
+    let create = format!("order create --product {} --address {HOME} --short-hold", shop.lamp());
+    let held = shop.json(&create);
+    let (id, order) = (held["id"].as_str().unwrap(), held["number"].as_str().unwrap());
+    let listed = shop.exits(0, "order list --staff --reservation true");
+    assert!(listed.contains(&format!("{order}  payment_pending (reservation)")), "{listed}");
+    assert!(!shop.exits(0, "order awaited").contains(order));
+    assert_eq!(shop.json(&format!("order commit {order}"))["pay_by"], held["full_pay_by"]);
+    assert!(shop.exits(0, "order awaited").contains(order));
+
+    shop.exits(0, &format!("order settle {order}"));
+    let is_packed = || shop.json(&format!("order show {order} --staff"))["packed_at"].is_string();
+    for (verb, expected) in [("pack", true), ("unpack", false), ("pack", true)] {
+        shop.exits(0, &format!("order {verb} {id}"));
+        assert_eq!(is_packed(), expected, "{verb}");
+    }
+    assert_eq!(shop.field(&format!("order cancel {order} --request"), "status"), "paid");
+    let rejected = shop.json(&format!("order reject-cancellation {order} --reason gone"));
+    assert_eq!(rejected["cancellation_request"]["decision"]["reason"], "gone");
+
+    shop.exits(0, &format!("order ship {order}"));
+    let address = format!("order address {order} --staff --address {OFFICE}");
+    shop.exits(1, &address);
+    assert!(shop.json(&format!("{address} --undeliverable"))["readdressed_at"].is_string());
+    let arrival = shop.field(&format!("order show {order} --staff"), "readdressed_at");
+    shop.exits(0, "clock advance 2d");
+    let deliver = format!("order deliver {order} --delivered-at");
+    assert!(shop.exits(1, &format!("{deliver} 2099-01-01T00:00")).contains("delivered_at"));
+    assert_eq!(shop.field(&format!("{deliver} {arrival}"), "delivered_at"), arrival);
+}

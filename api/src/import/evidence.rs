@@ -1,17 +1,24 @@
 //! Heuristics that decide which lines of a shipment import to skip.
 //!
-//! Only a courier's own status column does. Item names, addresses and every column that this shop exported hold
+//! Only a courier's own columns for the status and the service do. Item names, addresses and every column that this shop exported hold
 //! other people's text, in which any word may occur.
 
-use firstcome_input::{code, flag};
+use firstcome_input::flag;
 
 use crate::request::sheet::{Line, Table};
 
 const NO_PARCEL: &str = "void voided canceled cancelled deleted refund refunded return returned failed storniert storno \
     retoure annulé retour anulado cancelado annullato geannuleerd 취소 접수취소 반품 반송 回収 取消";
+const NEGATIONS: [&str; 6] = ["not", "no", "nicht", "keine", "ohne", "non"];
 /// Words in the title of a status column.
 const STATUS: &str =
     "status statut estado stato zustand state event type typ 상태 구분 유형 状態 状态 ステータス";
+/// Words in the title of a column that names the courier's service.
+const SERVICE: &str =
+    "service servicio servizio dienst versandart versandprodukt method class 서비스 サービス";
+/// Words in the name of a service that sends a parcel back to the shop.
+const RETURN: &str =
+    "return returns retoure retouren retour rücksendung rückversand reso devolución 반품 회수 返品";
 /// Words in the title of a column about the goods, the buyer or their money, and not about the label.
 const OTHER_SUBJECT: &str = "item product artikel produkt goods content address adresse recipient payment financial \
     상품 품목 주소 결제";
@@ -29,29 +36,19 @@ pub(super) fn is_our_export(table: &Table) -> bool {
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
 }
 
-/// Checks whether a text looks like one of our order numbers: 5 to 8 characters before any hyphen,
-/// with both letters and digits. If such a text names no order, it is more likely a typing error
-/// than another shop's number.
-pub(super) fn is_like_our_number(text: &str) -> bool {
-    let text = code::id(text);
-    let head = text.trim_start_matches('#').split('-').next().unwrap_or_default().as_bytes();
-    (5..=8).contains(&head.len())
-        && head.iter().all(u8::is_ascii_alphanumeric)
-        && head.iter().any(u8::is_ascii_digit)
-        && head.iter().any(u8::is_ascii_alphabetic)
-}
-
 /// The positions of the columns that hold the courier's status of a shipping label.
 pub(super) struct StatusColumns {
     /// Columns such as "Status", whose cells say it in words.
     worded: Vec<usize>,
     /// Columns such as "Voided", whose cells say yes or no.
     flags: Vec<usize>,
+    /// Columns such as "Service", whose cells name the kind of label.
+    services: Vec<usize>,
 }
 
 impl StatusColumns {
     /// Finds by their titles the columns that can mark a shipping label as voided or as a return:
-    /// those with a status word, and yes/no columns. Considers only columns that the import does
+    /// those with a status or a service, and yes/no columns. Considers only columns that the import does
     /// not otherwise read, and skips the status and refund columns of this shop's order export.
     /// Also skips columns about the goods, the buyer or the payment (`OTHER_SUBJECT`).
     pub(super) fn of(table: &Table) -> Self {
@@ -68,12 +65,14 @@ impl StatusColumns {
         Self {
             worded: columns().filter(|it| has(it.1, STATUS)).map(|it| it.0).collect(),
             flags: columns().filter(|it| says_no_parcel(it.1)).map(|it| it.0).collect(),
+            services: columns().filter(|it| has(it.1, SERVICE)).map(|it| it.0).collect(),
         }
     }
 
     /// Returns whether the label of this line was voided, or is for a return.
     pub(super) fn say_no_parcel(&self, line: &Line) -> bool {
         self.worded.iter().filter_map(|it| line.at(*it)).any(says_no_parcel)
+            || self.services.iter().filter_map(|it| line.at(*it)).any(is_return_service)
             || self
                 .flags
                 .iter()
@@ -82,16 +81,29 @@ impl StatusColumns {
     }
 }
 
+/// Checks whether the name of a service says that its label is for a return. A "return receipt" is a proof of
+/// delivery, and does not count.
+fn is_return_service(name: &str) -> bool {
+    let words = words_of(name);
+    let is_return = |word: &String| RETURN.split_whitespace().any(|it| it == word);
+    words.iter().any(is_return)
+        && !words.iter().any(|it| it == "receipt" || NEGATIONS.contains(&it.as_str()))
+}
+
+fn words_of(text: &str) -> Vec<String> {
+    text.split(|c: char| !c.is_alphabetic())
+        .filter(|it| !it.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
 /// Checks whether a cell or column title of at most three words says that a shipping label was
 /// voided or is for a return. A text that begins with a negation, such as `not voided`, does not
 /// count.
 fn says_no_parcel(text: &str) -> bool {
-    let text = text.to_lowercase();
-    let words: Vec<_> =
-        text.split(|c: char| !c.is_alphabetic()).filter(|it| !it.is_empty()).collect();
-    let is_negated =
-        words.first().is_some_and(|it| ["not", "no", "nicht", "keine", "non"].contains(it));
+    let words = words_of(text);
+    let is_negated = words.first().is_some_and(|it| NEGATIONS.contains(&it.as_str()));
     !is_negated
         && words.len() <= 3
-        && words.iter().any(|it| NO_PARCEL.split_whitespace().any(|word| word == *it))
+        && words.iter().any(|it| NO_PARCEL.split_whitespace().any(|word| word == it))
 }

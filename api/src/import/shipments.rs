@@ -80,8 +80,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         let report = Report::new(file);
         let mut check = Check { rows, fields, report, seen: BTreeMap::new() };
         // A courier's file has other parcels too. If none is ours, the column may be the wrong one.
-        let is_couriers = !table.unknown.is_empty() && !evidence::is_our_export(&table);
-        let is_mixed = is_couriers && table.lines.iter().any(|it| check.is_ours(it));
+        let is_mixed =
+            !evidence::is_our_export(&table) && table.lines.iter().any(|it| check.is_ours(it));
         let status_columns = evidence::StatusColumns::of(&table);
         // A courier's history may have one line for the creation of a label, and another for voiding it.
         let voided = table.lines.iter().filter(|it| status_columns.say_no_parcel(it));
@@ -174,13 +174,13 @@ impl Check<'_> {
         Some(shipment)
     }
 
-    /// Checks whether a line refers to an order of this shop, or has what looks like one of our
-    /// order ids or numbers.
+    /// Checks whether a line names an order of this shop, has an order id, or has a reference that is one
+    /// typing error away from one of our order numbers.
     fn is_ours(&self, line: &Line) -> bool {
         let name = line.cell("order_id");
         name.to_lowercase().starts_with("ord_")
-            || evidence::is_like_our_number(name)
             || self.order_named(name).err().is_none_or(|it| it.0 == "archived")
+            || !OrderNumber::find_near(self.rows, &code::id(name)).is_empty()
     }
 
     /// The order with this id or number, or the code and the reason why there is none.

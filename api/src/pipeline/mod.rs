@@ -521,6 +521,9 @@ fn success(
     headers.insert(REQUEST_ID, request_id(sent, None));
     let revision = answer.revision.unwrap_or_else(|| app.node.applied().revision);
     headers.insert(X_REVISION, HeaderValue::from(revision.get()));
+    if answer.replayed {
+        headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
+    }
     if let Some(typed) = answer.typed {
         response.extensions_mut().insert(typed);
         return Ok(response);
@@ -558,9 +561,6 @@ fn success(
             headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
         headers.insert(X_POLL_INTERVAL, seconds.into());
-    }
-    if answer.replayed {
-        headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
     }
     *response.body_mut() = if let Some(stream) = answer.stream {
         if sent.accept.is_unmodified(&mut response) {

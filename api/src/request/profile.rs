@@ -43,6 +43,7 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     merge(&mut profile.delivery_time, change.delivery_time, |it| {
         fields.tidy_if_any("/delivery_time", Some(it), false)
     });
+    profile.phone_required = change.phone_required.unwrap_or(profile.phone_required);
     profile.withdrawal = change.withdrawal.unwrap_or(profile.withdrawal);
     let look = &mut profile.look;
     merge(&mut look.background_color, change.background_color, |it| {

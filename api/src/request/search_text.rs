@@ -56,6 +56,14 @@ impl SearchText {
         Self { ids, tokens, compact: words.concat(), words }
     }
 
+    /// Returns the words of the text that have a digit, and so may be meant as order numbers.
+    pub(crate) fn codes(&self) -> impl Iterator<Item = &str> {
+        self.tokens
+            .iter()
+            .map(String::as_str)
+            .filter(|it| it.contains(|c: char| c.is_ascii_digit()))
+    }
+
     /// Calls `find` for each order number in the text, and collects the results. Banks drop spaces
     /// and add line breaks, so if no whole word matches, substrings are tried too, except those
     /// followed by a digit, which are more likely part of a tracking number. The check letter keeps

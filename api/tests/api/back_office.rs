@@ -187,7 +187,9 @@ async fn a_file_ships_by_number_and_corrects_a_tracking_number() {
         let orders = export(&site, "orders", &site.operator()).await;
         assert_eq!(columns(&orders, "tracking_no,carrier"), [shown]);
     }
-    let file = format!("order_id,tracking_no,carrier\n{id},A1,DHL\n{number},A1,UPS\nC00001,A2,\n");
+    let unknown = format!("ord_{:026}", 1);
+    let file =
+        format!("order_id,tracking_no,carrier\n{id},A1,DHL\n{number},A1,UPS\n{unknown},A2,\n");
     let wrong = errors(&import(&site, "shipments", &file).await);
     let wrong: Vec<_> = wrong.iter().map(|(_, detail)| detail).collect();
     assert_eq!(wrong, ["has another carrier in line 2", "there is no such order"]);

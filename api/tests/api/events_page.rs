@@ -70,6 +70,8 @@ fn order_events(currency: Currency) -> Vec<Event> {
         (Paid, OrderEvent::LabelOutdated),
         (PaymentPending, OrderEvent::TotalChanged(PRICE + 490)),
         (ReturnRequested, OrderEvent::DeliveryReported),
+        (Paid, OrderEvent::CancellationRequested),
+        (Paid, OrderEvent::CancellationRejected),
     ]
     .map(|(status, what)| Event::OrderChanged { order, status, what });
     let others = [

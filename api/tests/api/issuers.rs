@@ -7,7 +7,7 @@ use firstcome_domain::View as _;
 use firstcome_services::issuer::{Audience, IssuerAlgorithm, IssuerOptions, Issuers, KeySource};
 use serde_json::{Value, json};
 
-use crate::site::{Site, written};
+use crate::site::{Site, without_actions, written};
 
 const SECRET: &[u8] = b"thirty-two bytes that we all know";
 /// The same in base64.
@@ -69,7 +69,10 @@ async fn users_of_a_shop_buy_and_see_only_their_own() {
     order(&later, "other").await.is_problem(409, "already_holding");
 
     let path = format!("/v1/orders/{}", placed["id"].as_str().unwrap());
-    assert_eq!(site.get(&path).token(&token("alice")).send().await.is(200), placed);
+    assert_eq!(
+        without_actions(site.get(&path).token(&token("alice")).send().await.is(200)),
+        placed
+    );
     site.get(&path).token(&token("bob")).send().await.is_problem(404, "not_found");
     assert_eq!(order(&token("bob"), "k").await.is(201)["lines"], placed["lines"]);
     let customer = placed["customer_id"].as_str().unwrap();
@@ -94,7 +97,7 @@ async fn staff_find_the_orders_of_a_shops_own_user_by_the_name_they_have_there()
     };
     let (alices, bobs) = (order("alice").await.is(201), order("bob").await.is(201));
     assert_eq!(alices["external_subject"], Value::Null, "only staff see it");
-    let shown = staff_order(&site, &alices, &site.operator()).await;
+    let shown = without_actions(staff_order(&site, &alices, &site.operator()).await);
     assert_eq!((&shown["external_subject"], &shown["issuer"]), (&json!("alice"), &json!("shop")));
     for query in ["external_subject=alice", "external_subject=alice&issuer=shop"] {
         let list = site.get(&format!("/v1/admin/orders?{query}")).token(&site.operator());
@@ -195,7 +198,10 @@ async fn staff_and_a_shops_server_order_for_a_customer() {
     order(support(), "b", alice()).await.is_problem(409, "already_holding");
     // It is the customer's own order.
     let path = format!("/v1/orders/{}", placed["id"].as_str().unwrap());
-    assert_eq!(site.get(&path).token(&token("alice")).send().await.is(200), placed);
+    assert_eq!(
+        without_actions(site.get(&path).token(&token("alice")).send().await.is(200)),
+        placed
+    );
     let id = json!({ "customer_id": placed["customer_id"] });
     order(support(), "c", id).await.is_problem(409, "already_holding");
     let log = site.get("/v1/admin/audit-log?limit=1").token(&site.admin()).send().await.is(200);

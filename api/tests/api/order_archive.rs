@@ -12,7 +12,7 @@ use crate::buying::path;
 use crate::clock::advance;
 use crate::provider::Provider;
 use crate::reconciliation::{findings, key_of, morning, reconcile, report, seconds, text};
-use crate::site::Site;
+use crate::site::{Site, without_actions};
 use crate::toss::{becomes, cancel, choose, pay};
 
 const DAY: u32 = 24 * 60 * 60;
@@ -52,7 +52,7 @@ async fn an_archived_order_is_gone_for_its_owner_and_whole_for_staff() {
     let order =
         site.post("/v1/orders").token(&site.customer(1)).key("o").json(&body).send().await.is(201);
     cancel(&site, &order).await;
-    let order = staff(&path(&order, "/v1/admin/orders", "")).await.is(200);
+    let order = without_actions(staff(&path(&order, "/v1/admin/orders", "")).await.is(200));
     let ledger = staff("/v1/admin/stock-ledger").await.is(200);
     let first = staff("/v1/admin/stock-ledger?limit=1").await.is(200);
 

@@ -456,3 +456,9 @@ pub(crate) fn path(object: &Value, list: &str, rest: &str) -> String {
 pub(crate) async fn poll_pause() {
     tokio::time::sleep(Duration::from_millis(5)).await;
 }
+
+/// Removes `actions` from an order, which has them only when it is read by itself.
+pub(crate) fn without_actions(mut order: Value) -> Value {
+    assert!(order.as_object_mut().unwrap().remove("actions").is_some(), "{order}");
+    order
+}

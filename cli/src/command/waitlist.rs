@@ -56,6 +56,9 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
+        /// Reserve with a short hold, as the storefront does.
+        #[arg(long)]
+        short_hold: bool,
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
@@ -94,7 +97,7 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
     match args.verb {
-        Verb::Join { sale, product, quantity, key, delivery, reserve, access_code } => {
+        Verb::Join { sale, product, quantity, key, delivery, reserve, short_hold, access_code } => {
             let Delivery { address, address_id, address_later } = delivery;
             let (join, id) = match (sale, product) {
                 (Some(sale), _) => (op::join_sale_waitlist::OPERATION, sale),
@@ -108,6 +111,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 address: None,
                 address_later,
                 reserve,
+                short_hold,
                 access_code,
             };
             let body = with_raw(&entry, "address", address);

@@ -62,6 +62,9 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
+        /// Reserve with a short hold, as the storefront does.
+        #[arg(long)]
+        short_hold: bool,
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
@@ -96,7 +99,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let done = |_: &Value| "the wishlist is empty\n".to_owned();
             show(&client, op::clear_wishlist(), format, done).await
         }
-        Verb::Order { key, delivery, reserve, access_code, expected_total } => {
+        Verb::Order { key, delivery, reserve, short_hold, access_code, expected_total } => {
             let expected_total = match expected_total {
                 Some(total) => Some(total.resolve(currency(&client)).await?),
                 None => None,
@@ -108,6 +111,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 expected_total,
                 address_later,
                 reserve,
+                short_hold,
                 access_code,
             };
             let body = with_raw(&order, "address", address);

@@ -32,6 +32,10 @@ pub struct ExtensionBody {
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
     pub add_seconds: Option<i64>,
+    /// With `pay_by`: how many unpaid orders keep their later deadline, since no deadline moves earlier.
+    /// Counted up to 1000, and absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub later_orders: Option<usize>,
     /// The log entry that gave it.
     pub revision: u64,
 }

@@ -60,6 +60,7 @@ pub mod order;
 pub mod order_archive;
 pub mod order_search;
 pub mod outcome;
+pub mod packing;
 pub mod password;
 pub mod patch;
 pub mod payment;

@@ -12,9 +12,10 @@ use crate::{
     access_code, address, api_key, audit, auth, certificate, checkout_test, cluster, connection,
     diagnosis, draw, effect, empty, event, extension, file, health, host, image, import, keyring,
     ledger, me, membership, message, money, month, name, operations, order, order_archive,
-    order_search, outcome, payment, payment_method, product, reconciliation, refund, reminder,
-    reopening, revenue, sale, sale_totals, second_factor, session, settings, setup, shop, stock,
-    time, transfer, upgrade, user, waitlist, webhook, wishlist, withdrawal, withdrawal_channel,
+    order_search, outcome, packing, payment, payment_method, product, reconciliation, refund,
+    reminder, reopening, revenue, sale, sale_totals, second_factor, session, settings, setup, shop,
+    stock, time, transfer, upgrade, user, waitlist, webhook, wishlist, withdrawal,
+    withdrawal_channel,
 };
 
 operations! {
@@ -44,12 +45,15 @@ operations! {
     #[since(Pictures)]
     get_image(id): Get "/v1/images/{id}" as "image/*";
     #[since(Reservations: reserve)]
+    #[since(ShortHolds: short_hold)]
     create_order(): Post "/v1/orders", order::NewOrder => order::OrderBody;
     #[since(Reservations)]
     commit_order(id): Post "/v1/orders/{id}/commitments", order::NewCommitment => order::OrderBody;
     list_orders(): Get "/v1/orders" => List<order::OrderBody>;
     get_order(id): Get "/v1/orders/{id}" => order::OrderBody;
     cancel_order(id): Post "/v1/orders/{id}/cancellations" => order::OrderBody;
+    #[since(Packing)]
+    request_cancellation(id): Post "/v1/orders/{id}/cancellation-requests" => order::OrderBody;
     #[since(ReturnsAndExchanges: lines)]
     return_order(id): Post "/v1/orders/{id}/returns", order::NewReturn => order::OrderBody;
     #[since(OrderCorrections)]
@@ -91,11 +95,14 @@ operations! {
     #[since(Storefront: languages, color_scheme, background_color, typeface, corners, cover)]
     #[since(Storefront: header_links, footer_links)]
     #[since(Reservations: delivery_time)]
+    #[since(RequiredPhone: phone_required)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
     #[since(Reservations: reserve)]
+    #[since(ShortHolds: short_hold)]
     join_sale_waitlist(id): Post "/v1/sales/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     #[since(Reservations: reserve)]
+    #[since(ShortHolds: short_hold)]
     join_product_waitlist(id): Post "/v1/products/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     get_waitlist_entry(id): Get "/v1/waitlist-entries/{id}" => waitlist::WaitlistEntryBody;
@@ -116,6 +123,7 @@ operations! {
     remove_wishlist_item(target_id): Delete "/v1/me/wishlist/{target_id}";
     clear_wishlist(): Delete "/v1/me/wishlist";
     #[since(Reservations: reserve)]
+    #[since(ShortHolds: short_hold)]
     order_wishlist(): Post "/v1/me/wishlist/orders", wishlist::NewWishlistOrder => order::OrderBody;
 
     // Accounts and sessions.
@@ -278,7 +286,18 @@ operations! {
     exchange_units(id): Post "/v1/admin/orders/{id}/exchanges", order::NewExchange
         => order::OrderBody;
     ship_order(id): Post "/v1/admin/orders/{id}/shipments", order::Shipment => order::OrderBody;
-    deliver_order(id): Post "/v1/admin/orders/{id}/deliveries" => order::OrderBody;
+    #[since(OrderTimes: delivered_at)]
+    deliver_order(id): Post "/v1/admin/orders/{id}/deliveries", order::DeliveryReport => order::OrderBody;
+    #[since(OrderTimes)]
+    redirect_order(id): Post "/v1/admin/orders/{id}/redirections", order::OrderAddress => order::OrderBody;
+    #[since(Packing)]
+    pack_orders(): Post "/v1/admin/order-packings", packing::NewPacking;
+    #[since(Packing)]
+    unpack_order(id): Post "/v1/admin/orders/{id}/unpackings" => order::OrderBody;
+    #[since(Packing)]
+    reject_cancellation(id): Post "/v1/admin/orders/{id}/cancellation-rejections",
+        packing::CancellationRejection => order::OrderBody;
+    list_awaited_transfers(): Get "/v1/admin/awaited-transfers" => List<order::OrderBody>;
     #[since(LinesApart: lines)]
     receive_return(id): Post "/v1/admin/orders/{id}/return-receipts", order::ReturnReceipt
         => order::OrderBody;
@@ -367,6 +386,7 @@ operations! {
     #[since(DailyMail: daily_mail)]
     #[since(OtherShop: checkout, external_total)]
     #[since(ComparedStates: external_transfer_seconds)]
+    #[since(ShortHolds: commit_within_seconds)]
     update_settings(): Patch "/v1/admin/settings", settings::SettingsChange
         => settings::SettingsBody;
     adjust_product_stock(id): Post "/v1/admin/products/{id}/stock-adjustments", stock::StockChange

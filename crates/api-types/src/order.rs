@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use crate::address::DeliveryAddress;
 use crate::money::MoneyBody;
+use crate::packing::CancellationRequestBody;
 use crate::patch::present;
 use crate::payment::PaymentBody;
 use crate::product::yes;
@@ -77,7 +78,32 @@ pub struct OrderBody {
     /// When the unpaid order stops holding its units, in log time.
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
+    /// Present during a short hold: what `pay_by` becomes once the buyer commits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub full_pay_by: Option<String>,
     pub placed_at: String,
+    /// When it began to bind its buyer. Absent for a mere reservation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bound_at: Option<String>,
+    /// When its shipment was reported. Absent if a timer assumed it, or that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shipped_at: Option<String>,
+    /// When it arrived, as reported. Absent if a timer assumed it, or that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delivered_at: Option<String>,
+    /// When its address was last replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readdressed_at: Option<String>,
+    /// Since when it is being packed. Present when such an order is read or listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub packed_at: Option<String>,
+    /// The buyer's request to cancel it while it was being packed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancellation_request: Option<CancellationRequestBody>,
+    /// What the caller may do with it now. Present when a single order is read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actions: Option<Vec<words::OrderAction>>,
     /// When the order entered its status.
     pub entered_at: String,
     /// Present if a timer set the status `shipping` or `delivered`, and nobody reported it.
@@ -97,8 +123,8 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "The seal was broken.")]
     pub return_rejection: Option<String>,
-    /// Whether somebody reported its delivery, or it has no parcel. If not, a refund after shipping
-    /// scraps its units by default.
+    /// Whether somebody reported its delivery, or it has no parcel. A refund after shipping scraps its
+    /// units by default if not, or if the order is `confirmed`.
     #[serde(default)]
     #[schema(required = true)]
     pub arrived: bool,
@@ -128,6 +154,10 @@ pub struct OrderBody {
     /// Present if its buyer was shown how to pay by transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_asked: bool,
+    /// Present when an order is read or listed whose buyer may have sent a bank transfer: they were shown
+    /// the bank details, or it is binding and the shop takes transfers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub transfer_possible: bool,
     /// Present if its parcel changed, or was canceled, while a label may have been under way.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub changed_after_label: bool,
@@ -292,7 +322,7 @@ impl LineBody {
             unit_price: MoneyBody::of(line.unit_price.amount, line.unit_price.currency),
             refunded_quantity: line.extra.refunded_quantity,
             no_shipping: line.extra.no_shipping
-                || (order.number().is_none() && !order.needs_shipping()),
+                || (order.is_from_level_1() && !order.needs_shipping()),
             returnable: !line.extra.is_final_sale,
             ships_from: line.extra.ships_from.map(rfc3339::format_date),
             ships_from_changed: ordered_ships_from != line.extra.ships_from,
@@ -339,7 +369,19 @@ impl OrderBody {
             paid_taxes: paid_taxes.into_iter().map(tax_body).collect(),
             total: money(order.total),
             pay_by: order.pay_by.map(rfc3339::format),
+            full_pay_by: order.extra.full_pay_by.map(rfc3339::format),
             placed_at: rfc3339::format(order.ticket.now),
+            bound_at: order.bound().map(|it| rfc3339::format(it.now)),
+            shipped_at: order.shipped_at().map(rfc3339::format),
+            delivered_at: order.delivered_at().map(rfc3339::format),
+            readdressed_at: order.extra.readdressed_at.map(rfc3339::format),
+            packed_at: None,
+            cancellation_request: order
+                .extra
+                .cancellation
+                .as_ref()
+                .map(CancellationRequestBody::of),
+            actions: None,
             entered_at: rfc3339::format(order.entered_at),
             status_assumed: order.extra.is_assumed,
             paid_at: order.paid_at().map(rfc3339::format),
@@ -355,6 +397,7 @@ impl OrderBody {
             reservation: order.is_uncommitted(),
             committed_at: order.extra.committed_at.map(rfc3339::format),
             transfer_asked: order.extra.is_transfer_asked,
+            transfer_possible: false,
             changed_after_label: order.extra.had_label,
             withdrawal_offered: order.extra.offers_withdrawal,
             withdrawals: order
@@ -389,6 +432,17 @@ impl OrderBody {
     /// Returns the order's number, or its id if it has no number.
     pub fn name(&self) -> &str {
         self.number.as_ref().unwrap_or(&self.id)
+    }
+
+    /// Returns whether staff have to decide about a withdrawal or a request to cancel before it is packed.
+    pub fn waits_for_decision(&self) -> bool {
+        use words::OrderConcern::{CancellationRequested, Withdrawal};
+        self.attention.iter().any(|it| matches!(it, Withdrawal | CancellationRequested))
+    }
+
+    /// Returns whether `actions` has this action.
+    pub fn allows(&self, action: &words::OrderAction) -> bool {
+        self.actions.as_ref().is_some_and(|all| all.contains(action))
     }
 
     /// Sets the decrypted delivery address, for a response to the order's buyer.
@@ -490,6 +544,16 @@ pub struct OrderAddress {
     pub address_id: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
+}
+
+/// The report of a delivery.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({}))]
+pub struct DeliveryReport {
+    /// When the order arrived; by default now. The periods for returning and withdrawing count from then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delivered_at: Option<String>,
 }
 
 /// Why a return is refused.
@@ -623,6 +687,10 @@ pub struct NewOrder {
     /// Only reserves: the order binds its buyer once they pay or commit to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
+    /// Makes the reservation a short hold, and implies `reserve`. It expires after `commit_within_seconds`, unless
+    /// its buyer commits to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub short_hold: bool,
     /// The total the buyer saw, with shipping. If it differs, the order is refused with `price_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,

@@ -34,6 +34,9 @@ pub struct OrderSearchBody {
     pub object: Cow<'static, str>,
     /// Newest first.
     pub orders: Vec<OrderBody>,
+    /// Present if nothing matched exactly, and `orders` are those whose number is one typing error away.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub similar: bool,
     /// How many orders were compared with the text. It is 0 if the text contains the number of an order.
     pub searched: u32,
     /// When the oldest of those orders was placed.

@@ -56,6 +56,13 @@ pub struct PaymentBody {
     /// Absent while there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received: Option<MoneyBody>,
+    /// The money that the shop still has to pay back. Absent while there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owed_back: Option<MoneyBody>,
+    /// The part of `owed_back` that is a surplus from `settlements`. One refund of exactly this amount
+    /// stands for it, and adds nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surplus: Option<MoneyBody>,
     /// The bank transfers that staff have recorded, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub transfers: Vec<TransferBody>,
@@ -288,6 +295,10 @@ impl PaymentBody {
             dispute,
             refusals: refusals.collect(),
             transfers: TransferBody::all_of(order, false),
+            owed_back: Some(order.payment.owed())
+                .filter(|it| *it > 0)
+                .map(|it| MoneyBody::of(it, order.currency)),
+            surplus: order.payment.open_surplus().map(|it| MoneyBody::of(it, order.currency)),
             received: Some(order.payment.captured())
                 .filter(|it| *it > 0)
                 .map(|it| MoneyBody::of(it, order.currency)),

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::settings::row::BUYER_MAILS_DEFAULT;
+use firstcome_domain::settings::row::COMMIT_WITHIN_DEFAULT_MS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -76,6 +77,11 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub external_transfer_seconds: Option<i64>,
+    /// How long a short hold lasts: a reservation from the storefront expires then, unless its buyer has
+    /// gone on.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub commit_within_seconds: i64,
     /// If the cluster is down for longer than this, the payment deadlines of unpaid orders are
     /// extended by the length of the outage, up to `outage_grace_max_seconds`.
     pub outage_grace_min_seconds: i64,
@@ -128,6 +134,7 @@ impl SettingsBody {
             limit_by: limit_by_words(settings.limit_by),
             line_mails: extra.line_mails,
             buyer_mails_per_day: extra.buyer_mails_max(),
+            commit_within_seconds: extra.short_hold_ms() / 1000,
             daily_mail: !extra.is_daily_mail_off,
             code_login: extra.code_login,
             show_customers: extra.show_customers,
@@ -199,6 +206,7 @@ patch! {
         pub external_total: words::ExternalTotal,
         /// `null`: a transfer gets no more time than any other payment.
         pub external_transfer_seconds: Option<i64>,
+        pub commit_within_seconds: i64,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
         /// `null`: only staff move the order on.
@@ -234,8 +242,14 @@ impl SettingsChange {
             self.external_transfer_seconds.map(|it| it.map(|seconds| seconds.saturating_mul(1000)));
         let is_named = flags.or(self.daily_mail).is_some()
             || self.buyer_mails_per_day.is_some()
+            || self.commit_within_seconds.is_some()
             || transfer_ms.is_some();
+        let commit_within_ms = self.commit_within_seconds.map(|it| it.saturating_mul(1000));
         is_named.then(|| SettingsExtra {
+            // A program may send back the settings that it has read, also below this setting's level.
+            commit_within_ms: commit_within_ms
+                .or(old.commit_within_ms)
+                .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),
             external_transfer_ms: transfer_ms.unwrap_or(old.external_transfer_ms),
             is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
             adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),

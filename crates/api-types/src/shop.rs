@@ -64,6 +64,10 @@ pub struct ShopBody {
     /// The expected delivery time, shown above the button that places a binding order.
     #[schema(example = "2 to 4 working days")]
     pub delivery_time: Option<String>,
+    /// Whether new addresses, orders and waitlist entries need a phone number.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub phone_required: bool,
     /// Whether buyers can withdraw from the contract online, as the EU requires.
     #[serde(default)]
     #[schema(required = true)]
@@ -241,6 +245,7 @@ impl ShopBody {
             shipping: profile.shipping.iter().enumerate().map(rule).collect(),
             intro: profile.intro.clone(),
             delivery_time: profile.delivery_time.clone(),
+            phone_required: profile.phone_required,
             payment_instructions: profile.payment_instructions.clone(),
             withdrawal: profile.withdrawal,
             languages: if profile.languages.is_empty() {
@@ -357,6 +362,8 @@ patch! {
         /// How long a parcel takes, in one line of plain text.
         #[schema(max_length = 100, example = "2 to 4 working days")]
         pub delivery_time: Option<String>,
+        /// Whether new addresses, orders and waitlist entries need a phone number.
+        pub phone_required: bool,
         /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
         pub withdrawal: bool,
         /// The languages of pages and mails: `en`, `ko` or `de`. The first is the default.

@@ -160,6 +160,10 @@ pub struct NewWaitlistEntry {
     /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
+    /// Makes the reservation a short hold, and implies `reserve`. It expires 24 hours after the turn, unless
+    /// its buyer commits to it. An entry of a draw always gets the full time to pay.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub short_hold: bool,
     /// Required if the sale has `access: "code"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]

@@ -117,6 +117,10 @@ pub struct NewWishlistOrder {
     /// Only reserves: the order binds its buyer once they pay or commit to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
+    /// Makes the reservation a short hold, and implies `reserve`. It expires after `commit_within_seconds`, unless
+    /// its buyer commits to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub short_hold: bool,
     /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_domain::order::Order;
-use firstcome_domain::order::statement::{Withdrawal, WithdrawalPeriod};
+use firstcome_domain::order::statement::{Verdict, Withdrawal, WithdrawalPeriod};
 use firstcome_domain::stock::PoolId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -52,12 +52,19 @@ pub struct WithdrawnLine {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WithdrawalVerdict)]
 pub struct DecisionBody {
-    /// Whether staff accepted the withdrawal.
+    /// Whether staff accepted it.
     pub accepted: bool,
     /// What staff told the buyer.
     #[schema(example = "Tickets for a fixed date cannot be returned.")]
     pub reason: Option<String>,
     pub decided_at: String,
+}
+
+impl DecisionBody {
+    pub(crate) fn of(verdict: &Verdict) -> Self {
+        let (accepted, reason) = (verdict.is_accepted, verdict.reason.clone());
+        Self { accepted, reason, decided_at: rfc3339::format(verdict.at) }
+    }
 }
 
 impl WithdrawalBody {
@@ -81,11 +88,7 @@ impl WithdrawalBody {
             lines: statement.units.iter().map(line).collect(),
             effect: statement.effect.as_str().into(),
             refund: MoneyBody::of(statement.refund, order.currency),
-            decision: statement.verdict.as_ref().map(|it| DecisionBody {
-                accepted: it.is_accepted,
-                reason: it.reason.clone(),
-                decided_at: rfc3339::format(it.at),
-            }),
+            decision: statement.verdict.as_ref().map(DecisionBody::of),
         }
     }
 }

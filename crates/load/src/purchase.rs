@@ -17,6 +17,7 @@ pub(crate) fn order(sale_id: &str) -> NewOrder {
         expected_total: None,
         address_later: false,
         reserve: false,
+        short_hold: false,
         access_code: None,
     }
 }
@@ -29,6 +30,7 @@ pub(crate) const fn entry() -> NewWaitlistEntry {
         address: None,
         address_later: false,
         reserve: false,
+        short_hold: false,
         access_code: None,
     }
 }

@@ -14,6 +14,7 @@ use firstcome_secrets::seal::DataKey;
 use super::Call;
 use crate::pipeline::bearer;
 use crate::problem::Problem;
+use crate::request::fields::Fields;
 
 /// The customer whose personal data a request carries.
 pub(crate) struct Customer {
@@ -68,6 +69,19 @@ impl Call {
     pub(crate) fn default_country(&self) -> Country {
         let of_shop = self.app.node.read(|rows| rows.shop().profile.country).ok().flatten();
         of_shop.and_then(|code| code.as_str().parse().ok()).unwrap_or(self.app.options.country)
+    }
+
+    /// Returns whether the shop's profile requires a phone number in addresses.
+    pub(crate) fn requires_phone(&self) -> bool {
+        self.app.node.read(|rows| rows.shop().profile.phone_required).unwrap_or(false)
+    }
+
+    /// Records an error in `fields` if the shop requires a phone number, and the address that the request
+    /// has at the pointer `at` lacks one.
+    pub(crate) fn check_phone(&self, address: &DeliveryAddress, at: &str, fields: &mut Fields) {
+        if address.phone.trim().is_empty() && self.requires_phone() {
+            fields.wrong(format!("{at}/phone"), "required", "is required");
+        }
     }
 
     /// Returns the country code of a validated address, which is the only part that the domain

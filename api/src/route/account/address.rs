@@ -83,6 +83,7 @@ fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Optio
 async fn add(call: Call) -> Result<ApiResponse, Problem> {
     let mut fields = Fields::default();
     let address: DeliveryAddress = call.json()?;
+    call.check_phone(&address, "", &mut fields);
     let address = clean_address(address, "", call.default_country(), &mut fields);
     fields.finish()?;
     let id = AddressId::new(Uuid::now_v7().as_u128());
@@ -163,12 +164,16 @@ async fn changed(
     let owner = call.data_key(owner)?;
     let old = open_address(owner.as_ref(), &address.body, id)?;
     let owner = owner.ok_or_else(|| Problem::new(Code::Internal))?;
-    let new = clean_except_phone(
-        changed_address(change, old, &mut fields),
-        "",
-        call.default_country(),
-        &mut fields,
-    );
+    let removes_phone = !old.phone.is_empty()
+        && change
+            .phone
+            .as_ref()
+            .is_some_and(|it| it.as_deref().is_none_or(|it| it.trim().is_empty()));
+    let new = changed_address(change, old, &mut fields);
+    if removes_phone {
+        call.check_phone(&new, "", &mut fields);
+    }
+    let new = clean_except_phone(new, "", call.default_country(), &mut fields);
     fields.finish()?;
     Ok(Action::AddressUpdate(AddressUpdate {
         id,

@@ -146,6 +146,7 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
         NewAccount { email: &email, password: &password, name: &name, phone: phone.as_deref() };
     let (email, profile) = new.check(&call, &mut fields);
     let clean = |address: DeliveryAddress| {
+        call.check_phone(&address, "/address", &mut fields);
         clean_address(address, "/address", call.default_country(), &mut fields)
     };
     let address = address.map(clean);

@@ -121,7 +121,7 @@ routes! {
     export_orders { query: &ORDER_QUERY } => orders;
 
     /// Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line
-    /// for each parcel. It needs `pii:reveal` as well.
+    /// for each parcel. This marks those that are due as being packed. It needs `pii:reveal` as well.
     export_parcels {
         query: &[
             parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
@@ -256,7 +256,7 @@ struct FileKind {
 
 /// Streams a CSV export with the rows that `lines` builds for each order matching `search`. Skips
 /// test orders in production and orders whose status changed after `labeled_at`. A file for labels
-/// also skips orders with a payment under review or an open withdrawal.
+/// also skips orders that wait for a decision of staff.
 async fn order_file(
     call: Call,
     search: OrderSearch,
@@ -267,9 +267,8 @@ async fn order_file(
     let OrderColumns { with_addresses, is_for_labels } = layout;
     let is_production = call.app.options.production;
     let is_left_out = move |order: &Order| {
-        let waits = order.payment.extra.review.is_some() || order.has_open_withdrawal();
         (is_production && order.is_test())
-            || (is_for_labels && waits)
+            || (is_for_labels && order.waits_for_staff())
             || labeled_at.is_some_and(|at| at < order.entered_at)
     };
     file(call, columns, move |call, until, after: Option<OrderCursor>, sheet| {

@@ -5,6 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{ExtensionTarget, OrderExtend};
 use firstcome_domain::extension::ExtensionLength;
+use firstcome_domain::order::unpaid::count_later_than;
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::{Action, Done, Outcome};
 
@@ -15,6 +16,9 @@ use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::answer;
 use crate::route::table::routes;
+
+/// The orders that keep a later deadline are counted up to this number.
+const COUNTED_MAX: usize = 1_000;
 
 routes! {
     with { budget: Admin, key: KeyRule::Required }
@@ -72,6 +76,18 @@ async fn extend_sale(call: Call) -> Result<ApiResponse, Problem> {
         ExtensionLength::Add(ms) => (None, Some(ms / 1000)),
     };
     let (sale_id, revision) = (sale.to_string(), reply.decided.revision.get());
-    let body = ExtensionBody { object: "extension".into(), sale_id, pay_by, add_seconds, revision };
+    let mut later_orders = None;
+    if let ExtensionLength::Until(at) = *more {
+        let count = call.read_applied(|rows| count_later_than(rows, *sale, at, COUNTED_MAX))?.value;
+        later_orders = Some(count.min(COUNTED_MAX)).filter(|it| *it > 0);
+    }
+    let body = ExtensionBody {
+        object: "extension".into(),
+        sale_id,
+        pay_by,
+        add_seconds,
+        later_orders,
+        revision,
+    };
     call.wrote(&body, &reply)
 }

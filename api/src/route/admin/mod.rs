@@ -21,6 +21,7 @@ pub(crate) mod order;
 mod order_columns;
 mod order_filter;
 mod order_search;
+mod packing;
 pub(crate) mod payment;
 pub(crate) mod product;
 pub(crate) mod reconciliation;
@@ -59,6 +60,7 @@ pub(super) static TABLES: &[&[Route]] = &[
     month::ROUTES,
     order::ROUTES,
     order_search::ROUTES,
+    packing::ROUTES,
     transfer::ROUTES,
     payment::ROUTES,
     product::ROUTES,

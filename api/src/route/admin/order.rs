@@ -3,21 +3,22 @@
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    Acknowledgement, NewCancellation, NewExchange, NewLine, NewOrder, NewOrderFor, OrderBody,
-    PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
+    Acknowledgement, DeliveryReport, NewCancellation, NewExchange, NewLine, NewOrder, NewOrderFor,
+    OrderBody, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
 };
 use firstcome_domain::command::{
-    OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderExchange,
-    OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine, ReturnReceive,
-    ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
+    OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderDeliverAt,
+    OrderExchange, OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine,
+    ReturnReceive, ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
 };
 use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
+use firstcome_domain::order::actions::Reader;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::value::NOTE_CHARS_MAX;
-use firstcome_domain::{Action, Permission, View as _};
+use firstcome_domain::{Action, Feature, Permission, Refusal, Role, View as _};
 use firstcome_secrets::account::external_name;
 
 use super::order_filter::{FILTERS, OrderSearch};
@@ -27,8 +28,8 @@ use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
+use crate::response::order::{add_actions, add_details};
 use crate::response::success::ApiResponse;
-use crate::response::variant_images;
 use crate::route::shop::order::{
     PLACE_ORDER, answer, current, fresh_id, lines_of_order, order_command, read_order,
 };
@@ -47,7 +48,7 @@ routes! {
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
 
-    /// Returns any customer's order, without its address.
+    /// Returns any customer's order without its address, and what the caller may do with it.
     get_any_order { permission: OrdersRead } => get;
 
     /// Records that an unpaid order was paid outside the shop, for example by bank transfer. With
@@ -65,7 +66,7 @@ routes! {
         ],
     } => settle;
 
-    /// Cancels an unpaid or paid order.
+    /// Cancels an unpaid or paid order. This also grants its buyer's request to cancel.
     cancel_any_order {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable, RefundLimitExceeded],
     } => cancel;
@@ -87,7 +88,7 @@ routes! {
     /// Marks a shipped order as delivered, or a paid one that needs no shipping.
     deliver_order {
         body_optional: true, codes: &[WrongStatus, PaymentUnderReview, WithdrawalOpen],
-    } => |call| step(call, |id| Action::OrderDeliver(OrderDeliver { id }));
+    } => deliver;
 
     /// Records that a returned order has arrived.
     receive_return {
@@ -136,7 +137,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 /// Returns an order as staff see it. The customer's external name is shown only with `pii:reveal`.
 pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let mut body = OrderBody::of(order);
-    call.app.node.read(|rows| variant_images::add_to_order(rows, &mut body))?;
+    call.app.node.read(|rows| add_details(rows, order, &mut body))?;
     if !call.caller()?.may(Permission::PiiReveal) {
         return Ok(body);
     }
@@ -167,6 +168,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             address,
             address_later,
             reserve: false,
+            short_hold: false,
             expected_total,
             access_code,
         };
@@ -181,10 +183,14 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let read = read_order(&call, id, None).await?;
     let order = read.value;
-    Ok(call.shown(&shown(&call, &order)?, read.revision)?.tagged(order.row.version))
+    let (mut body, reader) =
+        (shown(&call, &order)?, (Reader::Staff, call.caller()?.actor(Role::Admin)));
+    call.read_applied(|view| add_actions(view, &order, reader, call.now(), &mut body))?;
+    Ok(call.shown(&body, read.revision)?.tagged(order.row.version))
 }
 
-async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
+/// Proposes an action of staff, and responds with its order.
+pub(super) async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     answer(call, &call.propose(action).await?, "/v1/admin/orders")
 }
 
@@ -228,6 +234,7 @@ async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     fields.add(field::check().amount(amount));
     let received_at = received_at.map(|text| fields.instant("/received_at", &text));
     fields.finish()?;
+    refuse_free_order(&call, order).await?;
     let action = if amount.is_some() || received_at.is_some() || accept_difference || late {
         Action::TransferRecord(TransferRecord {
             order,
@@ -246,16 +253,30 @@ async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     act(&call, action).await
 }
 
+/// Fails for a free order below feature level 6, whose rules would record a transfer that pays nothing.
+async fn refuse_free_order(call: &Call, id: OrderId) -> Result<(), Problem> {
+    if call.app.node.level().has(Feature::CheckedTransfers) {
+        return Ok(());
+    }
+    let order = call.read_current(|rows| rows.get::<Order>(id)).await?.value;
+    let free = order.filter(|it| it.total == 0 && it.awaits_commitment() && !it.lacks_address());
+    free.map_or(Ok(()), |it| {
+        let refusal = Refusal::OrderNotPayable { status: it.status };
+        Err(Problem::refused(&refusal, call.app.node.applied(), true))
+    })
+}
+
 async fn acknowledge(call: Call) -> Result<ApiResponse, Problem> {
     let Acknowledgement { order_ids } = call.json()?;
-    fields::require(field::check().range(
-        "/order_ids",
-        order_ids.len(),
-        1..=OrdersAcknowledge::MAX,
-    ))?;
-    let ids = order_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>();
-    let ids = ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))?;
+    let ids = parse_ids(&order_ids, OrdersAcknowledge::MAX)?;
     call.wrote(&(), &call.propose(Action::OrdersAcknowledge(OrdersAcknowledge { ids })).await?)
+}
+
+/// Parses the field `order_ids`, which must have from 1 to `most` ids.
+pub(super) fn parse_ids(order_ids: &[String], most: usize) -> Result<Vec<OrderId>, Problem> {
+    fields::require(field::check().range("/order_ids", order_ids.len(), 1..=most))?;
+    let ids = order_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>();
+    ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))
 }
 
 async fn ship(call: Call) -> Result<ApiResponse, Problem> {
@@ -267,6 +288,17 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
     let command = OrderShip { id, tracking_no, carrier };
     fields.finish_with(command.check(), "tracking_no carrier")?;
     act(&call, Action::OrderShip(command)).await
+}
+
+async fn deliver(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, DeliveryReport { delivered_at }) = (call.order_id().await?, call.json()?);
+    let mut fields = Fields::default();
+    let action = match delivered_at.map(|text| fields.instant("/delivered_at", &text)) {
+        Some(at) => Action::OrderDeliverAt(OrderDeliverAt { id, at }),
+        None => Action::OrderDeliver(OrderDeliver { id }),
+    };
+    fields.finish()?;
+    act(&call, action).await
 }
 
 async fn receive(call: Call) -> Result<ApiResponse, Problem> {

@@ -146,7 +146,14 @@ impl OrderColumns {
     pub(super) fn names(self) -> Vec<&'static str> {
         let [address, customer]: [&[&str]; 2] =
             if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
-        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer, &["tax_country"]].concat()
+        [
+            ORDER.as_slice(),
+            address,
+            BOOKKEEPING.as_slice(),
+            customer,
+            &["tax_country", "reservation"],
+        ]
+        .concat()
     }
 
     /// Returns an order's export rows, one per order line. For labels, only the units that are left
@@ -172,6 +179,7 @@ impl OrderColumns {
                     .map(|it| optional(it.as_ref())),
             );
             cells.push(optional(order.extra.tax_country.map(|it| it.as_str().to_owned())));
+            cells.push(text(&order.is_uncommitted()));
             cells
         });
         lines.collect()

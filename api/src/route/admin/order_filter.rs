@@ -23,12 +23,13 @@ use crate::route::shop::order::{STATUS, status_of};
 /// More than the number of orders that one log entry can create.
 const PER_TICKET_MAX: usize = 256;
 
-const CONCERNS: [(&str, &[Concern]); 5] = [
+const CONCERNS: [(&str, &[Concern]); 6] = [
     ("any", &Concern::ALL),
     ("withdrawal", &[Concern::Withdrawal]),
     ("label_outdated", &[Concern::LabelOutdated]),
     ("called_off", &[Concern::CalledOff]),
     ("refund_held", &[Concern::RefundHeld]),
+    ("cancellation_requested", &[Concern::CancellationRequested]),
 ];
 
 pub(super) const PRE_ORDER: Parameter = parameter(
@@ -38,7 +39,7 @@ pub(super) const PRE_ORDER: Parameter = parameter(
 );
 
 /// Which orders staff want.
-pub(crate) const FILTERS: [Parameter; 14] = [
+pub(crate) const FILTERS: [Parameter; 15] = [
     parameter("number", Form::Text, "Only the order with this number."),
     parameter(
         "email",
@@ -65,9 +66,17 @@ pub(crate) const FILTERS: [Parameter; 14] = [
         "Only orders with goods that are shipped, or only those without.",
     ),
     PRE_ORDER,
+    parameter("reservation", Form::Flag, "Only mere reservations, or only the other orders."),
     parameter(
         "attention",
-        Form::Words(&["any", "withdrawal", "label_outdated", "called_off", "refund_held"]),
+        Form::Words(&[
+            "any",
+            "withdrawal",
+            "label_outdated",
+            "called_off",
+            "refund_held",
+            "cancellation_requested",
+        ]),
         "Only orders that are listed for staff, for any reason or for this one.",
     ),
     parameter("ticket_after", Form::Whole(0, u64::MAX), "Only orders with a higher ticket."),
@@ -100,6 +109,7 @@ impl OrderSearch {
             pre_order: pre_order
                 .map(|wanted| Ok::<_, Problem>((wanted, today(call)?)))
                 .transpose()?,
+            is_reservation: query.word("reservation", &[("true", true), ("false", false)])?,
             concerns: query.word("attention", &CONCERNS)?,
             customer: id_of(call, "customer_id")?.or(external_customer(call)?),
             status: status_of(query)?,
@@ -126,7 +136,9 @@ impl OrderSearch {
         let OrderFilter {
             customer, pool, product, ticket_after, placed_after, placed_before, ..
         } = self.filter;
-        let has_parcels = self.filter.has_parcel != Some(false) && !self.is_unknown_email;
+        let has_parcels = self.filter.has_parcel != Some(false)
+            && self.filter.is_reservation != Some(true)
+            && !self.is_unknown_email;
         has_parcels.then(|| LabelScope {
             pool,
             product,

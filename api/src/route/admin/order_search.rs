@@ -3,15 +3,16 @@
 //! An order number is looked up directly. Names and phone numbers are encrypted and have no index, so any
 //! other text is compared with a bounded number of recent orders.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use firstcome_api_types::order_search::{NewOrderSearch, OrderSearchBody, TEXT_CHARS_MAX};
 use firstcome_api_types::{op, rfc3339};
 use firstcome_domain::command::OrdersSearch;
-use firstcome_domain::order::Order;
-use firstcome_domain::user::User;
+use firstcome_domain::order::{Order, OrderNumber};
+use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::{Action, OrderId, Permission, View as _};
-use firstcome_storage::query::{Direction, OrderCursor, OrderFilter};
+use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 
 use super::audit::address_of;
 use super::order::shown;
@@ -38,7 +39,7 @@ routes! {
 
     /// Finds the orders whose numbers or ids a text contains. If there are none, compares the text with the tracking
     /// numbers and payment references of the latest 5000 orders. With `pii:reveal`, it also compares names and
-    /// phone numbers, and adds an entry to the audit log.
+    /// phone numbers, and adds an entry to the audit log. If nothing matches, it looks for a mistyped order number.
     search_orders => search;
 }
 
@@ -71,11 +72,15 @@ async fn search(call: Call) -> Result<ApiResponse, Problem> {
         || Problem::field("/before", "invalid", "must be the continue_before of an earlier search");
     let start = start.map(|it| it.ok_or_else(unknown)).transpose()?;
     let searched_names = quoted.is_empty() && call.caller()?.may(Permission::PiiReveal);
-    let progress = if quoted.is_empty() {
+    let mut progress = if quoted.is_empty() {
         scan(&call, &text, start, searched_names).await?
     } else {
         Progress { found: quoted, ..Progress::default() }
     };
+    let is_unmatched = progress.found.is_empty() && start.is_none();
+    if is_unmatched {
+        progress.found = call.read_applied(|rows| mistyped(rows, &text))?.value;
+    }
     if searched_names {
         let found = progress.found.iter().map(|it| it.id).collect();
         call.propose(Action::OrdersSearch(OrdersSearch { found })).await?;
@@ -86,12 +91,23 @@ async fn search(call: Call) -> Result<ApiResponse, Problem> {
     let body = OrderSearchBody {
         object: "order_search".into(),
         orders: found.iter().map(|it| shown(&call, it)).collect::<Result<_, _>>()?,
+        similar: is_unmatched && !found.is_empty(),
         searched: progress.searched,
         searched_back_to: progress.oldest.as_ref().map(|it| rfc3339::format(it.ticket.now)),
         searched_names,
         continue_before: progress.oldest.filter(|_| progress.has_more).map(|it| it.id.to_string()),
     };
     call.shown(&body, read.revision)
+}
+
+/// Returns the orders whose numbers are one typing error away from a word of the text, newest first.
+fn mistyped(rows: &ReadView, text: &SearchText) -> Vec<Arc<Order>> {
+    let ids = text.codes().flat_map(|word| OrderNumber::find_near(rows, word));
+    let mut orders: Vec<_> = ids.filter_map(|id| rows.get::<Order>(id)).collect();
+    orders.sort_by_key(|it| Reverse((it.ticket.revision, it.id)));
+    orders.dedup_by_key(|it| it.id);
+    orders.truncate(FOUND_MAX);
+    orders
 }
 
 /// Searches the orders' external references for the text, newest order first from the cursor
@@ -115,7 +131,7 @@ async fn scan(
             if progress.searched == SEARCHED_MAX || progress.found.len() == FOUND_MAX {
                 return Ok(Progress { has_more: true, ..progress });
             }
-            if references(&order).any(|it| text.matches_reference(it))
+            if has_reference(call, text, &order)?
                 || (with_names && is_of_person(call, text, &order)?)
             {
                 progress.found.push(Arc::clone(&order));
@@ -128,6 +144,22 @@ async fn scan(
         }
         tokio::task::yield_now().await;
     }
+}
+
+/// Returns whether the text matches a reference of the order. The bank references of an erased customer
+/// do not count: they may hold a name, and an erasure below feature level 6 has left them in place.
+fn has_reference(call: &Call, text: &SearchText, order: &Order) -> Result<bool, Problem> {
+    let matches = |it: &str| text.matches_reference(it);
+    if !references(order).any(matches) {
+        return Ok(false);
+    }
+    let user = call.app.node.read(|rows| rows.get::<User>(order.customer))?;
+    if user.is_none_or(|it| it.status != UserStatus::Erased) {
+        return Ok(true);
+    }
+    let mut order = order.clone();
+    order.payment.forget_references();
+    Ok(references(&order).any(matches))
 }
 
 /// Returns the order's external references: those of bank transfers and captures, the external

@@ -5,16 +5,27 @@ use firstcome_api_types::op;
 use firstcome_api_types::transfer::{NewTransfer, TransferReversal};
 use firstcome_domain::Action;
 use firstcome_domain::command::{TransferAdd, TransferReverse, TransferWaive};
+use firstcome_domain::order::unpaid::awaiting_transfer;
 
+use super::order::{act, shown};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::Call;
-use crate::problem::Problem;
+use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::shop::order::{answer, fresh_id};
+use crate::route::shop::order::fresh_id;
 use crate::route::table::routes;
 
+/// The most awaited transfers that are listed.
+const AWAITED_MAX: usize = 100;
+
 routes! {
+    with { tag: "staff: orders", permission: OrdersRead, budget: Admin }
+
+    /// Lists the 100 orders that expire soonest among those that await a bank transfer: they are unpaid and
+    /// binding, and their buyer was shown the bank details or has sent a part.
+    list_awaited_transfers => awaited;
+
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin, key: KeyRule::Required }
 
     /// Records money that arrived by bank transfer, in any status of the order. Transfers add up until they
@@ -54,7 +65,8 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
         reinstate_as: reinstate.then(fresh_id),
     };
     fields.finish_with(command.check(), "amount received_at reference")?;
-    act(&call, Action::TransferAdd(command)).await
+    let recorded = act(&call, Action::TransferAdd(command)).await;
+    if reinstate { recorded.map_err(advise_on_reinstating) } else { recorded }
 }
 
 async fn reverse(call: Call) -> Result<ApiResponse, Problem> {
@@ -72,7 +84,23 @@ async fn waive(call: Call) -> Result<ApiResponse, Problem> {
     act(&call, Action::TransferWaive(TransferWaive { order })).await
 }
 
-/// Proposes a bank transfer action, and responds with the order.
-async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
-    answer(call, &call.propose(action).await?, "/v1/admin/orders")
+async fn awaited(call: Call) -> Result<ApiResponse, Problem> {
+    let read = call.read(|rows| awaiting_transfer(rows, AWAITED_MAX)).await?;
+    let data = read.value.iter().map(|order| shown(&call, order)).collect::<Result<Vec<_>, _>>()?;
+    call.whole_list(&data, read.revision)
+}
+
+/// Replaces the advice of two refusals, which is meant for unpaid orders, when an order that has ended
+/// was to be reinstated with a transfer.
+fn advise_on_reinstating(problem: Problem) -> Problem {
+    let cause = match problem.code() {
+        Code::AddressRequired => {
+            "This order ended without a delivery address, so its total is not final."
+        }
+        Code::AmountDiffers => "The money does not cover the order's total.",
+        _ => return problem,
+    };
+    problem.detail(format!(
+        "{cause} Reinstate the order first, and then record the transfer on the new order."
+    ))
 }

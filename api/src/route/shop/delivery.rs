@@ -1,8 +1,9 @@
 //! The delivery address in a request: a new address, a saved one, or one to be given later.
 
 use firstcome_api_types::address::DeliveryAddress;
-use firstcome_domain::AddressId;
+use firstcome_domain::address::Address;
 use firstcome_domain::command::ShipTo;
+use firstcome_domain::{AddressId, UserId, View as _};
 
 use crate::pipeline::call::{Call, Customer};
 use crate::problem::Problem;
@@ -27,6 +28,9 @@ impl Delivery {
     ) -> Self {
         let both = address.is_some() && address_id.is_some();
         fields.check(!both, "/address_id", "invalid", "must not be sent with address");
+        if let Some(address) = &address {
+            call.check_phone(address, "/address", fields);
+        }
         let address = address
             .map(|address| clean_address(address, "/address", call.default_country(), fields));
         Self { address_id, address, is_later: false }
@@ -54,10 +58,12 @@ impl Delivery {
         customer: Customer,
     ) -> Result<Option<ShipTo>, Problem> {
         let keeps = self.address.is_some() || customer.name.is_some();
+        let customer_id = customer.id;
         let owner = keeps.then(|| call.data_key_or_create(customer)).transpose()?;
         if let Some(id) = self.address_id {
             // An unparsable id becomes 0, which matches no address.
             let id = id.parse().unwrap_or(AddressId::new(0));
+            require_saved_phone(call, customer_id, id)?;
             return Ok(Some(ShipTo::Saved(id)));
         }
         let Some((address, owner)) = self.address.zip(owner) else {
@@ -68,4 +74,24 @@ impl Delivery {
             call.country_of(&address),
         )))
     }
+}
+
+/// Fails if the shop requires a phone number, and this saved address is from before that. A retry of a
+/// request that was already decided passes.
+fn require_saved_phone(call: &Call, customer: UserId, id: AddressId) -> Result<(), Problem> {
+    if !call.requires_phone() {
+        return Ok(());
+    }
+    let saved = call.app.node.read(|rows| rows.get::<Address>((customer, id)))?;
+    let address =
+        saved.zip(call.data_key(customer)?).and_then(|(it, key)| key.open_address(&it.body));
+    let lacks_phone = address.is_some_and(|it: DeliveryAddress| it.phone.is_empty());
+    if lacks_phone && !call.is_repeat(call.caller()?.id.to_string().as_bytes())? {
+        return Err(Problem::field(
+            "/address/phone",
+            "required",
+            "is required; add it to the saved address",
+        ));
+    }
+    Ok(())
 }

@@ -7,17 +7,18 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::{NewCommitment, NewLine, NewOrder, NewReturn, OrderBody};
 use firstcome_api_types::shop::SellerBody;
 use firstcome_domain::command::{
-    OrderCancel, OrderCommit, OrderConfirm, OrderCreate, OrderReserve, OrderReturn,
-    OrderReturnLines, RequestedLine, ReturnWithdraw,
+    CancellationAsk, OrderCancel, OrderCommit, OrderConfirm, OrderCreate, OrderReturn,
+    OrderReturnLines, RequestedLine, Reserve, ReturnWithdraw,
 };
 use firstcome_domain::extension::lazy;
 use firstcome_domain::id::OrderId;
+use firstcome_domain::order::actions::Reader;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::shop::FormerSeller;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::LINES_MAX;
-use firstcome_domain::{Action, Done, Outcome, UserId, View as _, field};
+use firstcome_domain::{Action, Done, Outcome, Role, UserId, View as _, field};
 use firstcome_raft::Reply;
 use firstcome_secrets::seal::DataKey;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
@@ -32,8 +33,8 @@ use crate::request::address::open_address;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::query::Query;
+use crate::response::order::{add_actions, add_details};
 use crate::response::success::ApiResponse;
-use crate::response::variant_images;
 use crate::route::table::routes;
 
 /// What the routes that place an order share.
@@ -88,7 +89,7 @@ routes! {
         sortable: true, query: &[parameter("status", STATUS, "Only orders in this status.")],
     } => list;
 
-    /// Returns one of the caller's orders, with its address.
+    /// Returns one of the caller's orders, with its address and what they may do with it.
     get_order => get;
 
     /// Commits the buyer to a reservation without a payment: a free order is completed, and the buyer of
@@ -99,10 +100,16 @@ routes! {
         codes: &[OrderNotPayable, AddressRequired, PaymentInProgress, PriceChanged],
     } => commit;
 
-    /// Cancels an unpaid or paid order.
+    /// Cancels an unpaid or paid order, even if it is being packed.
     cancel_order {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable],
     } => |call| step(call, |id| Action::OrderCancel(OrderCancel { id }));
+
+    /// Cancels an unpaid or paid order, unless it is being packed. Then it asks staff to cancel it, and the
+    /// response has `cancellation_request`. The storefront's Cancel button does this.
+    request_cancellation {
+        key: KeyRule::Required, body_optional: true, codes: &[NotCancelable, PaymentInProgress],
+    } => |call| step(call, |id| Action::CancellationAsk(CancellationAsk { id }));
 
     /// Requests the return of an order that is on its way or delivered.
     return_order {
@@ -180,10 +187,10 @@ pub(crate) fn fresh_id() -> OrderId {
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
         let body: NewOrder = call.json()?;
-        let reserves = body.reserve;
+        let (reserves, is_short_hold) = (body.reserve, body.short_hold);
         let order = order_command(body, &call, Customer::caller(&call)?)?;
-        Ok(if reserves {
-            Action::OrderReserve(OrderReserve(order))
+        Ok(if reserves || is_short_hold {
+            Action::OrderReserve(Reserve::new(order, is_short_hold))
         } else {
             Action::OrderCreate(order)
         })
@@ -243,7 +250,7 @@ pub(crate) fn page_of(
     let page = view.orders(filter, direction, after, limit);
     let shown = page.items.iter().map(|order| {
         let mut body = OrderBody::of(&current(view, order));
-        variant_images::add_to_order(view, &mut body);
+        add_details(view, order, &mut body);
         body
     });
     (shown.collect(), page.next)
@@ -296,7 +303,11 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let is_personal = order.address.is_some() || !order.extra.withdrawals.is_empty();
     let key = if is_personal { call.data_key(owner)? } else { None };
     let mut shown = OrderBody { seller, ..for_owner(key.as_ref(), &order)? };
-    call.read_applied(|view| variant_images::add_to_order(view, &mut shown))?;
+    let reader = (Reader::Buyer, call.caller()?.actor(Role::Customer));
+    call.read_applied(|view| {
+        add_details(view, &order, &mut shown);
+        add_actions(view, &order, reader, call.now(), &mut shown);
+    })?;
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 

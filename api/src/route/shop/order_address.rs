@@ -2,7 +2,7 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
-use firstcome_domain::command::OrderAddressSet;
+use firstcome_domain::command::{OrderAddressSet, OrderRedirect};
 use firstcome_domain::order::Order;
 use firstcome_domain::value::{CountryCode, Sealed};
 use firstcome_domain::{Action, Done, OrderId, Outcome, View as _};
@@ -25,24 +25,33 @@ routes! {
 
     /// Sets or changes the address of any customer's order, until it is shipped. A paid order keeps
     /// its total.
-    set_any_order_address { tag: "staff: orders", permission: OrdersAct, budget: Admin } => set_any;
+    set_any_order_address { tag: "staff: orders", permission: OrdersAct, budget: Admin } => |call| set_any(call, Action::OrderAddressSet);
+
+    /// Gives a shipped order a new address, because its parcel could not be delivered. The order keeps its
+    /// status and its total. Then correct the shipment with the new tracking number.
+    redirect_order {
+        tag: "staff: orders", permission: OrdersAct, budget: Admin, codes: &[WrongStatus],
+    } => |call| set_any(call, |it| Action::OrderRedirect(OrderRedirect(it)));
 }
 
 async fn set_own(call: Call) -> Result<ApiResponse, Problem> {
     let (id, caller) = (call.id()?, call.caller()?.id);
     let order = call.read_current(|rows| rows.get::<Order>(id)).await?.value;
     let order = order.filter(|order| order.customer == caller);
-    set(&call, id, order.as_deref(), || Customer::caller(&call)).await
+    set(&call, id, order.as_deref(), || Customer::caller(&call), Action::OrderAddressSet).await
 }
 
-async fn set_any(call: Call) -> Result<ApiResponse, Problem> {
+async fn set_any(
+    call: Call,
+    action: fn(OrderAddressSet) -> Action,
+) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let order = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order,
         // `read_order` tells an archived order from a missing one.
         None => read_order(&call, id, None).await?.value,
     };
-    set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None })).await
+    set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None }), action).await
 }
 
 /// Returns an order's current encrypted address and its country, or `None` if either is missing or
@@ -58,6 +67,7 @@ async fn set(
     id: OrderId,
     order: Option<&Order>,
     customer: impl Fn() -> Result<Customer, Problem>,
+    action: fn(OrderAddressSet) -> Action,
 ) -> Result<ApiResponse, Problem> {
     let make = || {
         let OrderAddress { address_id, mut address } = call.json()?;
@@ -73,7 +83,7 @@ async fn set(
         let customer = owner.id;
         let missing = || Problem::field("/address", "required", "send address or address_id");
         let address = delivery.ship_to(call, owner)?.ok_or_else(missing)?;
-        Ok(Action::OrderAddressSet(OrderAddressSet { id, customer, address, previous }))
+        Ok(action(OrderAddressSet { id, customer, address, previous }))
     };
     let reply = call.propose_sealed(make).await?;
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };

@@ -8,7 +8,7 @@ use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
 use firstcome_domain::address::Address;
-use firstcome_domain::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistReserve};
+use firstcome_domain::command::{Reserve, WaitlistJoin, WaitlistLeave, WaitlistLower};
 use firstcome_domain::draw::tree::{self, Tree as _};
 use firstcome_domain::draw::{Draw, Lot, tree_of};
 use firstcome_domain::field;
@@ -90,8 +90,15 @@ routes! {
 async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
     let target = target(&call.path_id);
     let make = || {
-        let NewWaitlistEntry { quantity, address_id, address, address_later, reserve, access_code } =
-            call.json()?;
+        let NewWaitlistEntry {
+            quantity,
+            address_id,
+            address,
+            address_later,
+            reserve,
+            short_hold,
+            access_code,
+        } = call.json()?;
         let mut fields = Fields::default();
         fields.add(field::check().quantity("/quantity", quantity));
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
@@ -106,8 +113,8 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         let id = WaitlistEntryId::new(Uuid::now_v7().as_u128());
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
         let join = WaitlistJoin { id, target, quantity, address, pass, salt };
-        Ok(if reserve {
-            Action::WaitlistReserve(WaitlistReserve(join))
+        Ok(if reserve || short_hold {
+            Action::WaitlistReserve(Reserve::new(join, short_hold))
         } else {
             Action::WaitlistJoin(join)
         })

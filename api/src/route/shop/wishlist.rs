@@ -4,7 +4,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{
-    WishlistClear, WishlistOrder, WishlistRemove, WishlistReserve, WishlistSet,
+    Reserve, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::field;
 use firstcome_domain::product::Product;
@@ -120,6 +120,7 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
             address,
             address_later,
             reserve,
+            short_hold,
             expected_total,
             access_code,
         } = call.json()?;
@@ -131,8 +132,8 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
         let pass = call.pass(access_code.as_deref())?;
         let order = WishlistOrder { id: fresh_id(), address, expected_total, pass };
-        Ok(if reserve {
-            Action::WishlistReserve(WishlistReserve(order))
+        Ok(if reserve || short_hold {
+            Action::WishlistReserve(Reserve::new(order, short_hold))
         } else {
             Action::WishlistOrder(order)
         })

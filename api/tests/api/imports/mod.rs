@@ -16,7 +16,7 @@ use crate::files::{export, import};
 use crate::site::Site;
 
 /// The report of a file that was imported, which its dry run must have foretold.
-async fn imported(site: &Site, route: &str, file: &str) -> Value {
+pub(crate) async fn imported(site: &Site, route: &str, file: &str) -> Value {
     let joint = if route.contains('?') { '&' } else { '?' };
     let mut foretold = import(site, &format!("{route}{joint}dry_run=true"), file).await.is(200);
     let done = import(site, route, file).await.is(200);

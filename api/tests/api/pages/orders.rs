@@ -158,6 +158,8 @@ async fn a_changed_price_is_shown_and_asked_for_again() {
     browser.shows("Total: ₩60,000");
     set_price(&site, &lamp, 21_000).await;
     browser.submit("/wishlist/orders", &[]).await;
+    browser.shows("You already have an order for this");
+    browser.submit("/wishlist/orders", &[]).await;
     browser.shows("now ₩63,000, not ₩60,000");
     assert_eq!(orders(&site).await.len(), 1);
     browser.submit("/wishlist/orders", &[]).await;
@@ -258,7 +260,7 @@ async fn a_return_is_confirmed_withdrawn_rejected_and_refunded_as_promised() {
         .await;
     staff(&site, &format!("{order}/shipments"), json!({})).await;
     browser.open_until(&order, "₩15,000 was paid back. <q>&lt;Broken&gt;</q>").await;
-    browser.shows("1 refunded");
+    browser.shows("1 no longer part of the order");
 
     let returns = format!("{order}/returns");
     let request = async |browser: &mut Browser<'_>| {

@@ -59,11 +59,17 @@ async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
 
     assert!(
         export(&shop.site, "orders", &admin).await[0]
-            .ends_with(",tax,refunded_tax,net_tax,tax_country")
+            .ends_with(",tax,refunded_tax,net_tax,tax_country,reservation")
     );
     let list = export(&shop.site, "orders?addresses=true&reason=Door&parcel=false", &admin).await;
-    assert!(list[0].ends_with(",net_tax,customer_name,customer_email,tax_country"), "{list:?}");
-    assert!(list.len() == 2 && list[1].ends_with(",Kim \u{c724},ann@example.com,"), "{list:?}");
+    assert!(
+        list[0].ends_with(",net_tax,customer_name,customer_email,tax_country,reservation"),
+        "{list:?}"
+    );
+    assert!(
+        list.len() == 2 && list[1].ends_with(",Kim \u{c724},ann@example.com,,false"),
+        "{list:?}"
+    );
 
     is_invalid(
         &shop.site.get("/v1/admin/exports/parcels").token(&admin).send().await,
@@ -186,7 +192,7 @@ async fn the_books_show_the_tax_of_refunds_and_of_exports() {
     );
     let file = export(&shop.site, "orders", &shop.site.admin()).await;
     for (row, end) in file[1..].iter().zip([",3800,1900,1900", ",1900,0,0", ",0,0,0"]) {
-        assert!(file.len() == 4 && row.rsplit_once(',').unwrap().0.ends_with(end), "{file:#?}");
+        assert!(file.len() == 4 && row.rsplitn(3, ',').last().unwrap().ends_with(end), "{file:#?}");
     }
 }
 

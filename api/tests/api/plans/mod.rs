@@ -1,12 +1,14 @@
 //! When plans change: what staff can correct, and what the people concerned are told.
 
 mod balances;
+mod both_manuals;
 mod daily_mail;
 mod desk;
 mod integration;
 mod line;
 mod lines;
 mod messages;
+mod order_facts;
 mod orders;
 mod other_shop;
 mod outcome;

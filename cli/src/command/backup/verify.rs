@@ -27,7 +27,14 @@ pub(super) fn verify(source: &Source, json: bool) -> anyhow::Result<Exit> {
         restore.finish(&nobody, |_| Vec::new())?;
         Ok((reached, fit))
     })?;
-    let exit = inspect::report(&Inspection::open(&dir)?.check()?, reached.index(), json);
+    let findings = Inspection::open(&dir)?.check()?;
+    let mut exit = inspect::report(&findings, reached.index(), json);
+    if !findings.is_empty() && findings.iter().all(|it| !it.is_damage()) {
+        output::note(
+            "warning: the backup is intact and can be restored. It is a true copy of the shop, whose own data has these inconsistencies.",
+        );
+        exit = Exit::Done;
+    }
     if !json {
         output::line(&format!("It reaches {}. {}", rfc3339::format(reached.now), fit.sentence()));
     }

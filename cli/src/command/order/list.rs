@@ -36,12 +36,15 @@ pub(super) struct Args {
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
     /// With --staff: only orders that need attention, for this reason or for any.
-    #[arg(long, requires = "staff", value_name = "REASON", value_parser = ["any", "withdrawal", "label_outdated", "called_off", "refund_held"])]
+    #[arg(long, requires = "staff", value_name = "REASON", value_parser = ["any", "withdrawal", "label_outdated", "called_off", "refund_held", "cancellation_requested"])]
     attention: Option<String>,
     /// With --staff: true lists only pre-orders that cannot ship yet, and false only the other
     /// orders.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
     pre_order: Option<String>,
+    /// With --staff: true lists only mere reservations, and false only the other orders.
+    #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
+    reservation: Option<String>,
     #[command(flatten)]
     paging: Paging,
 }
@@ -58,6 +61,7 @@ impl Args {
             ("issuer", &self.issuer),
             ("attention", &self.attention),
             ("pre_order", &self.pre_order),
+            ("reservation", &self.reservation),
         ];
         let list = if self.staff { op::list_all_orders() } else { op::list_orders() };
         let list =
@@ -72,12 +76,19 @@ impl Args {
     }
 }
 
-/// Formats orders as a table. Orders paid through the sandbox are marked as tests.
+/// Formats orders as a table. It marks mere reservations, and orders that were paid through the sandbox.
 pub(crate) fn table(orders: &[OrderBody]) -> String {
     let order = ["ID", "NUMBER", "STATUS", "CUSTOMER", "TOTAL", "PLACED AT"];
     let parts = ["SUBTOTAL", "SHIPPING", "TAX", "ITEMS"];
     table_of(orders, &[&order[..], &parts].concat(), |it| {
-        let status = format!("{}{}", it.status, if it.test { " (test)" } else { "" });
+        let mark = if it.test {
+            " (test)"
+        } else if it.reservation {
+            " (reservation)"
+        } else {
+            ""
+        };
+        let status = format!("{}{mark}", it.status);
         let mut row = cells![it.id, it.number, status, it.customer_id, it.total, it.placed_at];
         row.extend(cells![it.subtotal, it.shipping, it.tax, items(it)]);
         row

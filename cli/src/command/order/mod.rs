@@ -30,7 +30,10 @@ use firstcome_terminal::parse;
 
 use super::argument::{signed, with_raw};
 use super::time;
-use firstcome_api_types::order::{Acknowledgement, NewCommitment, NewWithdrawal, ReceivedLine};
+use firstcome_api_types::order::{
+    Acknowledgement, DeliveryReport, NewCommitment, NewWithdrawal, ReceivedLine,
+};
+use firstcome_api_types::packing::{CancellationRejection, NewPacking};
 use firstcome_api_types::withdrawal::WithdrawalDecision;
 
 /// The help for an [`OrderName`].
@@ -75,7 +78,31 @@ enum Verb {
         /// With --staff: the units cannot be sold again.
         #[arg(long, requires = "staff")]
         scrap: bool,
+        /// If the order is being packed, ask staff to cancel it, as the storefront does.
+        #[arg(long, conflicts_with = "staff")]
+        request: bool,
     },
+    /// Staff: reject a buyer's request to cancel. To grant it, use `cancel --staff`.
+    RejectCancellation {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// Why, 1 to 200 characters; the customer sees it.
+        #[arg(long)]
+        reason: String,
+    },
+    /// Staff: mark up to 100 paid orders as being packed, as printing their slips does.
+    Pack {
+        /// Order ids (ord_...).
+        #[arg(required = true, value_parser = parse::id)]
+        ids: Vec<String>,
+    },
+    /// Staff: remove the mark that an order is being packed.
+    Unpack {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
+    /// Staff: list the orders that await a bank transfer, those that expire soonest first.
+    Awaited,
     /// Staff: exchange units of an order that is not shipped for another variant at the same price.
     Exchange {
         #[arg(help = ORDER)]
@@ -101,6 +128,9 @@ enum Verb {
         /// Saved address of the order's customer (adr_...), instead of --address.
         #[arg(long, group = "to", value_parser = parse::id)]
         address_id: Option<String>,
+        /// With --staff: the order was shipped, but its parcel could not be delivered.
+        #[arg(long, requires = "staff")]
+        undeliverable: bool,
     },
     /// Commit to a reservation without paying: completes a free one, or asks for a bank transfer.
     Commit {
@@ -231,6 +261,9 @@ enum Verb {
     Deliver {
         #[arg(help = ORDER)]
         id: OrderName,
+        /// When it arrived: 2026-12-04T10:00 in the shop's time zone, or with an offset. Default: now.
+        #[arg(long, value_name = "TIME")]
+        delivered_at: Option<String>,
     },
     /// Staff: give money back, whole or in part.
     Refund(refund::Args),
@@ -330,9 +363,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Refund(refund) => return refund.run(&client, format).await,
         Verb::Show(order) if is_own => op::get_order(&id_of(&order.id).await?).call,
         Verb::Show(order) => op::get_any_order(order.id.as_str()).call,
-        Verb::Address { order, address, address_id } => {
+        Verb::Address { order, address, address_id, undeliverable } => {
             let set = if is_own {
                 op::set_order_address::OPERATION
+            } else if undeliverable {
+                op::redirect_order::OPERATION
             } else {
                 op::set_any_order_address::OPERATION
             };
@@ -352,8 +387,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Reinstate { id } => {
             return show(&client, op::reinstate_order(id.as_str()), format, place::placed).await;
         }
+        Verb::Cancel { order, request: true, .. } => {
+            op::request_cancellation(&id_of(&order.id).await?).call
+        }
+        Verb::RejectCancellation { id, reason } => {
+            op::reject_cancellation(id.as_str(), &CancellationRejection { reason }).call
+        }
+        Verb::Pack { ids } => op::pack_orders(&NewPacking { order_ids: ids }).call,
+        Verb::Unpack { id } => op::unpack_order(id.as_str()).call,
+        Verb::Awaited => {
+            return show(&client, op::list_awaited_transfers(), format, transfer::awaited).await;
+        }
         Verb::Cancel { order, .. } if is_own => op::cancel_order(&id_of(&order.id).await?).call,
-        Verb::Cancel { order, scrap } => {
+        Verb::Cancel { order, scrap, .. } => {
             op::cancel_any_order(
                 order.id.as_str(),
                 &NewCancellation { restock: scrap.then_some(false) },
@@ -402,7 +448,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Ship { id, tracking_no, carrier } => {
             op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call
         }
-        Verb::Deliver { id } => op::deliver_order(id.as_str()).call,
+        Verb::Deliver { id, delivered_at } => {
+            let delivered_at =
+                time::resolve(&client, "--delivered-at", delivered_at, format).await?;
+            op::deliver_order(id.as_str(), &DeliveryReport { delivered_at }).call
+        }
         Verb::ReceiveReturn { id, restock, good, damaged, .. } => {
             let lines = good
                 .into_iter()

@@ -32,6 +32,9 @@ pub(super) struct Args {
     /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
     #[arg(long, conflicts_with_all = ["customer", "for_subject"])]
     reserve: bool,
+    /// Reserve with a short hold, as the storefront does.
+    #[arg(long)]
+    short_hold: bool,
     /// Access code, for a sale that needs one.
     #[arg(long, value_name = "CODE")]
     access_code: Option<String>,
@@ -109,6 +112,7 @@ impl Args {
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);
         let body = with_raw(&body, "reserve", self.reserve.then_some(Value::Bool(true)));
+        let body = with_raw(&body, "short_hold", self.short_hold.then_some(Value::Bool(true)));
         show(client, create.with_fields::<()>(&[], body).key_if_any(self.key), format, placed).await
     }
 }

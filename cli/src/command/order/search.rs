@@ -37,5 +37,8 @@ fn described(search: &OrderSearchBody) -> String {
     });
     let more =
         search.continue_before.as_ref().map(|id| format!("for older orders, add --before {id}\n"));
-    [table(&search.orders), reach.unwrap_or_default(), more.unwrap_or_default()].concat()
+    let similar =
+        if search.similar { "nothing matches exactly; these numbers are similar\n" } else { "" };
+    [similar.to_owned(), table(&search.orders), reach.unwrap_or_default(), more.unwrap_or_default()]
+        .concat()
 }

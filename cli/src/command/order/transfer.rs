@@ -1,10 +1,13 @@
 //! `firstcome order transfer` and `reverse-transfer`: money that arrived at the bank.
 
+use firstcome_api_types::list::List;
 use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::transfer::{NewTransfer, TransferReversal};
 use firstcome_terminal::client::{Client, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, object, remark};
+use firstcome_terminal::output::{cells, table_of};
 use firstcome_terminal::parse;
 use serde_json::Value;
 
@@ -101,4 +104,11 @@ impl Reversal {
         let body = TransferReversal { number, amount, received_at };
         show(client, op::reverse_transfer(id.as_str(), &body), format, object).await
     }
+}
+
+/// Formats the orders that await a transfer as a table.
+pub(super) fn awaited(list: &List<OrderBody>) -> String {
+    table_of(&list.data, &["NUMBER", "MISSING", "PAY BY", "ID"], |it| {
+        cells![it.number, it.payment.missing.as_ref().unwrap_or(&it.total), it.pay_by, it.id]
+    })
 }

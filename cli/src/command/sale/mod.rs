@@ -311,7 +311,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,
         Verb::Extend { id, add, pay_by } => {
             let body = extension(&client, add, pay_by, format).await?;
-            show(&client, op::extend_sale_orders(&id, &body), format, shown).await
+            show(&client, op::extend_sale_orders(&id, &body), format, extended).await
         }
         Verb::Close { id } => show(&client, op::close_sale(&id), format, shown).await,
         Verb::Restock { id, delta, reason } => {
@@ -323,6 +323,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, op::allot_units(&id, &body), format, shown).await
         }
     }
+}
+
+/// Formats an extension, with a warning if orders keep a later deadline than the one that was asked for.
+fn extended(extension: &Value) -> String {
+    if let Some(count) = extension["later_orders"].as_u64() {
+        firstcome_terminal::output::note(&format!(
+            "warning: a deadline never moves earlier, so {count} unpaid order(s) keep their later one"
+        ));
+    }
+    shown(extension)
 }
 
 /// Formats a sale for the terminal, with its variants as a table.

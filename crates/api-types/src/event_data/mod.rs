@@ -170,6 +170,8 @@ fn of_change(order: OrderChangedData, what: &OrderEvent, currency: Option<Curren
         | OrderEvent::ShipsFromChanged
         | OrderEvent::LabelOutdated
         | OrderEvent::DeliveryReported
+        | OrderEvent::CancellationRequested
+        | OrderEvent::CancellationRejected
         | OrderEvent::ReturnRejected
         | OrderEvent::ReturnWithdrawn => json!(order),
     }

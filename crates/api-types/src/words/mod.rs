@@ -112,11 +112,24 @@ words! {
     /// the money of the order that this one reinstates.
     TransferStatus { Received "received", Reversed "reversed", CarriedOver "carried_over" }
     /// Why an order is listed for staff: a withdrawal awaits their decision, its parcel has changed
-    /// since its address was exported, its sale was called off after they handed it over, or the
-    /// provider holds a refund for lack of balance.
+    /// since its address was exported, its sale was called off after they handed it over, the
+    /// provider holds a refund for lack of balance, or its buyer has asked to cancel it.
     OrderConcern {
         Withdrawal "withdrawal", LabelOutdated "label_outdated", CalledOff "called_off",
-        RefundHeld "refund_held"
+        RefundHeld "refund_held", CancellationRequested "cancellation_requested"
+    }
+    /// Something that a buyer or a member of staff can do with an order.
+    OrderAction {
+        Commit "commit", Pay "pay", SetAddress "set_address",
+        Cancel "cancel", RequestCancellation "request_cancellation", Withdraw "withdraw",
+        Return "return", WithdrawReturn "withdraw_return", Confirm "confirm",
+        Settle "settle", RecordTransfer "record_transfer", ReverseTransfer "reverse_transfer",
+        Waive "waive", Extend "extend", Exchange "exchange",
+        Pack "pack", Unpack "unpack", Ship "ship",
+        CorrectShipment "correct_shipment", Redirect "redirect", Deliver "deliver",
+        Refund "refund", ReceiveReturn "receive_return", RejectReturn "reject_return",
+        DecideWithdrawal "decide_withdrawal", RejectCancellation "reject_cancellation", Reinstate "reinstate",
+        Acknowledge "acknowledge"
     }
     /// Where a payment is.
     PaymentStatus {

@@ -44,7 +44,9 @@ async fn order_after(site: &Site, user: u128, sale: &Value, steps: &str) -> Valu
 /// Returns valid field values for the console form that posts to `action`.
 fn typed(action: &str) -> &'static [(&'static str, &'static str)] {
     match action.split('/').nth(4).unwrap() {
-        "address" => &[("recipient", "Lee"), ("phone", "010-9999-0000"), ("line1", "Road 2")],
+        "address" | "redirections" => {
+            &[("recipient", "Lee"), ("phone", "010-9999-0000"), ("line1", "Road 2")]
+        }
         "extensions" => &[("add_seconds", "60")],
         "transfers" => &[("amount", "1.00"), ("reinstate", "false")],
         "transfer-reversals" => &[("number", "1")],

@@ -5,6 +5,7 @@ mod conflicts;
 mod desk;
 mod editing;
 mod mailings;
+mod packing;
 mod refunds;
 
 use firstcome_api::ApiOptions;

@@ -154,12 +154,12 @@ impl<'s> Buyer<'s> {
 
     /// Asserts that the current page has the binding button, that the order is still a reservation,
     /// and that no page or mail has asked for money. `case` labels a failure.
-    async fn is_at_the_last_button(&self, case: &str) {
+    async fn is_at_the_last_button(&self, button: &str, case: &str) {
         let page = &self.browser.page;
         let at =
             |text: &str| page.find(text).unwrap_or_else(|| panic!("{case}: no {text} in {page}"));
         let positions =
-            ["Gesamt</th>", "Lieferzeit: 2 bis 4 Werktage", "data-binding", BINDING].map(at);
+            ["Gesamt</th>", "Lieferzeit: 2 bis 4 Werktage", "data-binding", button].map(at);
         assert!(positions.is_sorted(), "{case}: {page}");
         let order = self.latest_order().await;
         assert_eq!(
@@ -243,7 +243,8 @@ async fn every_path_has_exactly_one_binding_button() {
                 }
                 Sandbox | TransferAlone | Free | ByArrangement => {}
             }
-            buyer.is_at_the_last_button(&case).await;
+            let button = if way == Free { "Kostenlos bestellen" } else { BINDING };
+            buyer.is_at_the_last_button(button, &case).await;
 
             let mut done = buyer
                 .browser
@@ -296,7 +297,7 @@ async fn every_path_has_exactly_one_binding_button() {
             }
             let seen = buyer.pages.concat();
             assert_eq!(
-                [BINDING, "data-binding"].map(|it| seen.matches(it).count()),
+                [button, "data-binding"].map(|it| seen.matches(it).count()),
                 [1, 1],
                 "{case}"
             );

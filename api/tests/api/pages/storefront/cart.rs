@@ -42,6 +42,8 @@ async fn the_cart_adds_up_removes_and_orders_for_the_total_that_it_shows() {
     ann.shows("Total</th><td>€33.90");
     ann.page = cart.replace("name=\"key\" value=\"", "name=\"key\" value=\"0");
     ann.submit("/wishlist/orders", &[]).await;
+    ann.shows("You already have an order for this");
+    ann.submit("/wishlist/orders", &[]).await;
     ann.shows("Your cart is empty.");
 }
 
@@ -57,12 +59,15 @@ async fn the_cart_counts_all_sizes_of_a_sale_against_its_limit() {
     });
     let sale = staff(&site, "/sales", sale).await;
     let mut ann = Browser::of_customer(&site, 1);
-    for (size, warnings) in [(0, 0), (1, 2)] {
+    for (size, warnings) in [(0, 0), (1, 1)] {
         let target = sale["variants"][size]["sale_id"].as_str().unwrap();
         ann.path = "/wishlist".to_owned();
         ann.request(Some(format!("target={target}&quantity=1&add=true"))).await;
         assert_eq!(ann.page.matches("At most 1 per customer").count(), warnings);
     }
+    ann.shows("The limit counts all sizes and colours together.");
+    let cart = site.get("/v1/me/wishlist").token(&site.customer(1)).send().await.is(200);
+    assert!(!cart.to_string().contains(sale["variants"][1]["sale_id"].as_str().unwrap()), "{cart}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -47,6 +47,8 @@ async fn a_fee_never_refuses_an_order_but_a_new_price_does() {
     browser.submit("/wishlist", &[]).await;
     browser.shows("Total: €109.90");
     browser.submit("/wishlist/orders", &[]).await;
+    browser.shows("You already have an order for this");
+    browser.submit("/wishlist/orders", &[]).await;
     assert_eq!(browser.amount_of("Total"), "€109.90");
 }
 

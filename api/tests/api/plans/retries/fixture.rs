@@ -67,9 +67,15 @@ impl Fixture {
             ("/v1/orders", "/returns"),
         ];
         let steps = match operation {
-            "ship_order" | "import_shipments" | "refund_order" | "reverse_transfer"
-            | "exchange_units" | "acknowledge_orders" => 1,
-            "deliver_order" => 2,
+            "ship_order"
+            | "import_shipments"
+            | "refund_order"
+            | "reverse_transfer"
+            | "exchange_units"
+            | "acknowledge_orders"
+            | "pack_orders"
+            | "reject_cancellation" => 1,
+            "deliver_order" | "redirect_order" => 2,
             "confirm_order" | "return_order" => 3,
             "receive_return" | "reject_return" | "withdraw_return" => 4,
             _ => 0,
@@ -81,6 +87,10 @@ impl Fixture {
             "waive_rest" => (ORDERS, "/transfers", json!({ "amount": 1 })),
             "confirm_payment" | "look_up_payment" => {
                 ("/v1/orders", "/payments", json!({ "provider": "sandbox" }))
+            }
+            "reject_cancellation" => {
+                self.post("/v1/admin/order-packings", json!({ "order_ids": [order["id"]] })).await;
+                ("/v1/orders", "/cancellation-requests", json!({}))
             }
             "reinstate_order" => {
                 self.post("/v1/admin/test-clock/advances", json!({ "seconds": 901 })).await;
@@ -175,13 +185,15 @@ impl Fixture {
                 body["customer_id"] = signed_up(site, KIM).await["id"].take();
             }
             "commit_order" => body = json!({}),
-            "set_order_address" | "set_any_order_address" => body = json!({ "address": address() }),
+            "set_order_address" | "set_any_order_address" | "redirect_order" => {
+                body = json!({ "address": address() })
+            }
             "order_wishlist" | "remove_wishlist_item" => {
                 let item = path(&self.lamp, "/v1/me/wishlist", "");
                 shop.send("PUT", &item, &self.token, &json!({ "quantity": 1 })).await.is(200);
                 body = json!({ "address": address() });
             }
-            "acknowledge_orders" => {
+            "acknowledge_orders" | "pack_orders" => {
                 body["order_ids"][0] = self.order_for(operation).await["id"].take();
             }
             "import_shipments" => {

@@ -1,0 +1,48 @@
+//! Staff: the mark that an order is being packed, and its buyer's request to cancel it.
+
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::packing::{CancellationRejection, NewPacking};
+use firstcome_domain::Action;
+use firstcome_domain::command::{CancellationReject, OrderUnpack, OrdersPack};
+
+use super::order::{act, parse_ids};
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+use crate::response::success::ApiResponse;
+use crate::route::table::routes;
+
+routes! {
+    with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
+
+    /// Marks paid orders as being packed, so that their buyers can no longer have them refunded without
+    /// staff. It skips orders without a parcel, pre-orders that are not due, and orders that wait for a
+    /// decision. No version changes. Exporting parcels has the same effect.
+    pack_orders { status: 204, codes: &[NotFound] } => pack;
+
+    /// Removes the mark that an order is being packed. Its version does not change.
+    unpack_order { body_optional: true } => unpack;
+
+    /// Rejects a buyer's request to cancel. To grant it, cancel the order.
+    reject_cancellation { codes: &[WrongStatus] } => reject;
+}
+
+async fn pack(call: Call) -> Result<ApiResponse, Problem> {
+    let NewPacking { order_ids } = call.json()?;
+    let ids = parse_ids(&order_ids, OrdersPack::MAX)?;
+    call.wrote(&(), &call.propose(Action::OrdersPack(OrdersPack { ids })).await?)
+}
+
+async fn unpack(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, EmptyBody {}) = (call.order_id().await?, call.json()?);
+    act(&call, Action::OrderUnpack(OrderUnpack { id })).await
+}
+
+async fn reject(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, CancellationRejection { reason }) = (call.order_id().await?, call.json()?);
+    let mut fields = Fields::default();
+    let command = CancellationReject { id, reason: fields.tidy("/reason", &reason, false) };
+    fields.finish_with(command.check(), "reason")?;
+    act(&call, Action::CancellationReject(command)).await
+}

@@ -1,0 +1,44 @@
+//! Orders that are being packed, and their buyers' requests to cancel them.
+
+use firstcome_domain::order::statement::CancellationRequest;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::rfc3339;
+use crate::withdrawal::DecisionBody;
+
+/// Orders to mark as being packed.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPacking {
+    /// `ord_...`
+    #[schema(min_items = 1, max_items = 100, example = json!(["ord_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
+    pub order_ids: Vec<String>,
+}
+
+/// A buyer's request to cancel an order that is being packed.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = CancellationRequest)]
+pub struct CancellationRequestBody {
+    pub requested_at: String,
+    /// `null` while it waits for staff. Canceling the order grants it, and shipping the order rejects it
+    /// without a reason.
+    pub decision: Option<DecisionBody>,
+}
+
+impl CancellationRequestBody {
+    /// Converts a request to its API object.
+    pub fn of(request: &CancellationRequest) -> Self {
+        let decision = request.verdict.as_ref().map(DecisionBody::of);
+        Self { requested_at: rfc3339::format(request.at), decision }
+    }
+}
+
+/// Why an order is not canceled.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CancellationRejection {
+    /// Shown and mailed to the customer. It stays with the order, so leave personal data out.
+    #[schema(min_length = 1, max_length = 200, example = "The parcel has already left.")]
+    pub reason: String,
+}
