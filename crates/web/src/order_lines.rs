@@ -26,7 +26,7 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
 }
 
-/// Checks whether the buyer can submit a withdrawal from the purchase: the shop offers that, or did
+/// Checks whether the buyer can submit a withdrawal from a listed order, which has no `actions`: the shop offers that, or did
 /// for this order, and the order has not ended and has unrefunded units. An order paid in the
 /// external shop is excluded, because it is handled there.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {

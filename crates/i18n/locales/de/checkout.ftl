@@ -11,7 +11,7 @@ confirm-release-yes = Ja, Reservierung aufheben
 confirm-keep-reservation = Nein, Reservierung behalten
 progress-order = Bestellung
 
-checkout-order-free = Zahlungspflichtig bestellen
+checkout-order-free = Kostenlos bestellen
 checkout-pay-now = Jetzt bezahlen
 checkout-pay-now-sandbox = Jetzt bezahlen (Test, es fließt kein Geld)
 checkout-to-transfer = Weiter mit Überweisung

@@ -111,5 +111,7 @@ mail-digest-returns = Requested returns
 mail-digest-reviews = Payments to review
 mail-digest-owed = Orders with money to pay back
 mail-digest-listed = Other orders that need attention
+mail-digest-transfers = Transfers that you are waiting for, those that expire soonest first:
+mail-digest-transfer = { $order }: { $amount }, until { $time }
 mail-digest-link = Open the console
 mail-digest-outro = You get this mail only on days when something is waiting. To stop it, turn off the daily mail in the console’s settings.

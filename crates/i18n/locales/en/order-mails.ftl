@@ -65,7 +65,7 @@ mail-order-free = Thank you for your order { $order }! There is nothing to pay.
 mail-order-won-free = You won the draw at { $shop }! Your order is { $order }, and there is nothing to pay.
 mail-order-replaces = It replaces order { $expired }, which had ended.
 mail-order-placed = Ordered on { $time }:
-mail-order-until-shipped = We will write again when it is on its way. Until then, you can change the address or cancel the order.
+mail-order-until-shipped = We will write again when it is on its way. Until we pack it, you can change the address or cancel the order.
 # $span is one of mail-days, mail-hours, mail-minutes and mail-seconds.
 mail-order-return-window = You have the right to return your order within { $span } of delivery.
 mail-order-return-window-except = You have the right to return your order within { $span } of delivery, except for items marked as not returnable.
@@ -124,6 +124,13 @@ mail-order-expired-free = Order { $order } did not get a delivery address in tim
 mail-order-canceled-subject = Your order { $order } at { $shop } was canceled
 mail-order-canceled = We have canceled order { $order }.
 mail-order-canceled-by-customer = Order { $order } was canceled, as you requested.
+mail-cancellation-requested-subject = Your request to cancel order { $order } at { $shop }
+mail-cancellation-requested = We received your request to cancel order { $order } on { $time }. It is not canceled yet, because we were already packing it. We will write again when we know whether we can stop the parcel.
+mail-cancellation-rejected-subject = Your order { $order } at { $shop } cannot be canceled
+mail-cancellation-rejected = We are sorry, but we can no longer cancel order { $order }.
+mail-order-return-over = The time for returning it has ended.
+# For a mail that had failed, and that staff sent again after the order had changed.
+mail-order-delayed = This mail was delayed. It describes your order as of { $time }, and the order has changed since.
 mail-order-exchanged = We have exchanged items in order { $order }. The price stays the same.
 mail-order-exchanged-subject = An exchange in your order { $order } at { $shop }
 mail-order-item-cancel-until = Can be canceled until { $time }

@@ -102,5 +102,7 @@ mail-digest-returns = 반품 요청
 mail-digest-reviews = 검토할 결제
 mail-digest-owed = 환불할 주문
 mail-digest-listed = 그 밖에 확인할 주문
+mail-digest-transfers = 입금 대기 주문(기한이 가까운 순):
+mail-digest-transfer = { $order }: { $amount }, { $time }까지
 mail-digest-link = 콘솔 열기
 mail-digest-outro = 이 메일은 처리할 일이 있는 날에만 발송됩니다. 받지 않으려면 콘솔 설정에서 일일 메일을 끄세요.

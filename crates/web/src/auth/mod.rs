@@ -170,7 +170,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
                 (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             }
             (field(v, &text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))
-            (form::phone(v, v.form_value("phone")))
+            (form::phone(v, v.form_value("phone"), false))
             (field(v, &text!(v, "auth-password"), "password", "password", "", "new-password"))
             (legal_notes(v))
             button.big { (text!(v, "auth-create-my-account")) }

@@ -1,9 +1,9 @@
-//! Orders that need staff attention: withdrawals, outdated labels, and units that a call-off could
+//! Orders that need staff attention: withdrawals, requests to cancel, outdated labels, and units that a call-off could
 //! not take back.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{Acknowledgement, OrderBody};
-use firstcome_api_types::words::{OrderConcern, OrderStatus};
+use firstcome_api_types::words::{OrderAction, OrderConcern, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -23,7 +23,7 @@ pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders an alert for each reason why an order needs staff attention. Adds buttons to decide a
-/// withdrawal, and to acknowledge `label_outdated` and `called_off`. For a withdrawal that awaits a
+/// withdrawal or a request to cancel, and to acknowledge `label_outdated` and `called_off`. For a withdrawal that awaits a
 /// decision, also shows the dates of the withdrawal period.
 pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     let decide = |verdict: &str| {
@@ -52,7 +52,10 @@ pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
         }
         @if !order.attention.is_empty() {
             div.steps {
-                @if order.attention.contains(&OrderConcern::Withdrawal) {
+                @if order.allows(&OrderAction::RejectCancellation) {
+                    (action::button_with(v, &format!("orders/{}/cancellation-rejections", order.id), &path_of(order), &conflict::seen(order)))
+                }
+                @if order.allows(&OrderAction::DecideWithdrawal) {
                     (decide("acceptance"))
                     @if order.status == OrderStatus::Paid && crate::order_lines::has_parcel(order) { (decide("shipped")) }
                     (decide("rejection"))

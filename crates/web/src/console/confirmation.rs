@@ -17,7 +17,7 @@ use crate::words::word;
 use crate::{form, order_lines};
 
 /// The field that only the confirmation page has.
-const CONFIRMED: &str = "confirmed";
+pub(super) const CONFIRMED: &str = "confirmed";
 /// The field with the amount that staff were shown, in minor units.
 pub(super) const SHOWN_AMOUNT: &str = "shown_amount";
 
@@ -129,6 +129,7 @@ impl Preview<'_> {
                 @if ends { li { (text!(v, "console-confirm-ends")) } }
                 @if kept == 0 && order.shipping.amount > 0 { li { (text!(v, "console-confirm-with-fee", fee = money(order.shipping.amount))) } }
                 @else if has_fee { li { (text!(v, "console-refund-includes-fee", fee = money(fee))) } }
+                @if let Some(owed) = order.payment.owed_back.as_ref().filter(|_| *amount > 0) { li { (text!(v, "console-refund-already-owed", amount = money(owed.amount))) } }
                 @if kept > 0 { li { (text!(v, "console-confirm-kept", amount = money(kept))) } }
                 @if order.payment.provider.is_none() && *amount > 0 { li { (text!(v, "console-confirm-outside")) } }
                 @if !v.form_value("reason").is_empty() { li { (word(v, "reason")) ": " (v.form_value("reason")) } }

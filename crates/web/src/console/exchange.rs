@@ -3,7 +3,7 @@
 use firstcome_api_types::op;
 use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::variant::options_text;
-use firstcome_api_types::words::{Availability, OrderStatus};
+use firstcome_api_types::words::{Availability, OrderAction};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -18,10 +18,9 @@ use crate::visit::Visit;
 /// Renders the link for exchanging an order line for another variant, or nothing if that is not
 /// possible.
 pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
-    let is_possible = matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
+    let is_possible = order.allows(&OrderAction::Exchange)
         && !line.options.is_empty()
-        && line.refunded_quantity < line.quantity
-        && v.offers(op::exchange_units::OPERATION);
+        && line.refunded_quantity < line.quantity;
     html! { @if is_possible {
         " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "console-exchange")) "…" }
     } }

@@ -24,6 +24,7 @@ mod consequence;
 mod customers;
 mod decimal;
 mod delivery;
+mod doubts;
 mod edit;
 mod entries;
 mod exchange;
@@ -114,13 +115,17 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders"]) => orders::list(v).await,
         (false, ["orders", id]) => order::show(v, id, None).await,
         (true, ["orders", id, "reveals"]) => order::reveal(v, id).await,
-        (true, ["orders", id, "address"]) => order_address::submit(v, id).await,
+        (true, ["orders", id, "address" | "redirections"]) => order_address::submit(v, id).await,
         (_, ["orders", id, "exchanges"]) => exchange::page(v, id, is_form).await,
         (true, ["orders", id, "refunds"]) => refund::submit(v, id).await,
         (true, ["orders", id, step @ ("cancellations" | "return-receipts")]) => {
             confirmation::submit_ending(v, id, step).await
         }
         (true, ["orders", id, "return-receipts", "lines"]) => return_receipt::submit(v, id).await,
+        (
+            true,
+            ["orders", id, "settlements" | "transfers" | "transfer-reversals" | "deliveries", ..],
+        ) => doubts::submit(v, id, &parts.join("/")).await,
         (true, ["order-acknowledgements"]) => attention::acknowledge(v).await,
         (true, ["packing-slips"]) => packing_slips::show(v).await,
         (false, ["month"]) => month::show(v).await,
@@ -135,6 +140,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["webhooks", id]) => outbox::webhook(v, id).await,
         (false, ["users"]) => users::users(v).await,
         (false, ["users", id]) => users::user(v, id).await,
+        (true, ["users", id, "order-cancellations"]) => users::cancel_unpaid(v, id).await,
         (false, ["api-keys"]) => users::api_keys(v).await,
         (false, ["audit"]) => audit::show(v).await,
         (false, ["cluster"]) => cluster::show(v).await,

@@ -2,28 +2,48 @@
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrderRevealBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::ExternalBody;
-use firstcome_api_types::words::{LinkState, OrderConcern, OrderStatus};
-use firstcome_domain::Feature;
+use firstcome_api_types::words::{LinkState, OrderAction, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
 
 use super::order_lookup::{load, path_of};
 use super::{
-    action, attention, cell, conflict, customers, exchange, history, link, order_address, payments,
-    refund, return_receipt, table, test_mark, transfers,
+    action, attention, cell, conflict, customers, exchange, history, link, order_address, orders,
+    payments, refund, return_receipt, table, test_mark, transfers,
 };
 use crate::error::PageError;
 use crate::form;
 use crate::format::{address_lines, exact_time, last_moment, money, time};
-use crate::order_lines::{has_parcel, may_withdraw};
+use crate::order_lines::has_parcel;
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
-use firstcome_api_types::op;
+
+/// The actions that have a button at the top of the page, the most common first. The others have theirs
+/// beside the facts that they are about.
+const STEPS: [OrderAction; 16] = [
+    OrderAction::Settle,
+    OrderAction::Deliver,
+    OrderAction::Ship,
+    OrderAction::CorrectShipment,
+    OrderAction::Extend,
+    OrderAction::ReceiveReturn,
+    OrderAction::RejectReturn,
+    OrderAction::Reinstate,
+    OrderAction::Cancel,
+    OrderAction::Refund,
+    OrderAction::RecordTransfer,
+    OrderAction::Waive,
+    OrderAction::Withdraw,
+    OrderAction::SetAddress,
+    OrderAction::Redirect,
+    OrderAction::Unpack,
+];
 
 /// Shows the console page of the order whose id or number is `name`, with its history and actions.
 /// `revealed` holds the address if staff have just asked to see it.
@@ -47,7 +67,7 @@ pub(super) async fn show(
     };
     let body = html! {
         p.facts {
-            (badge(v, &order.status)) (test_mark(v, order.test))
+            (badge(v, &order.status)) (orders::stage_mark(v, &order)) (test_mark(v, order.test))
             @if order.number.is_none() { code { (order.id) } }
             (time(v, &order.placed_at))
             a href={ "/console/orders?q=" (order.customer_id) } { (text!(v, "console-orders-by-customer")) }
@@ -57,6 +77,9 @@ pub(super) async fn show(
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
         @if let Some(id) = order.reinstated_as.as_deref().filter(|_| !order.external) {
             p.waiting { (text!(v, "console-order-reinstated")) " " (link(v, id)) }
+        }
+        @if order.status == OrderStatus::Expired && order.reinstated_as.is_none() && !order.allows(&OrderAction::Reinstate) && v.may(op::reinstate_order::OPERATION) {
+            p.hint { (text!(v, "console-order-not-reinstatable")) }
         }
         @if let Some(it) = &order.payment.external {
             @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
@@ -86,6 +109,7 @@ pub(super) async fn show(
             div { dt { (word(v, "total")) } dd { (money(v, &order.total)) } }
             div { dt { (word(v, "payment")) } dd { (word(v, &order.payment.status)) } }
             @if let Some(missing) = &order.payment.missing { div { dt { (word(v, "missing")) } dd { (money(v, missing)) } } }
+            @if let Some(owed) = &order.payment.owed_back { div { dt { (word(v, "owed_back")) } dd { (money(v, owed)) } } }
             @if order.payment.refunded.amount > 0 {
                 div { dt { (word(v, "refunded")) } dd { (money(v, &order.payment.refunded)) } }
             }
@@ -115,70 +139,56 @@ fn is_held_back(it: &ExternalBody) -> bool {
     it.state == LinkState::Open && (it.paid_late || it.total_differs)
 }
 
-/// Renders the buttons for what staff can do with the order in its current state, such as shipping,
-/// canceling or refunding it. `address` prefills the address form.
+/// Renders a button for each action that the rules allow on the order, such as shipping, canceling or
+/// refunding it. It leaves out those that are of no use for this order. `address` prefills the address form.
 fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
-    let has_parcel = has_parcel(order);
     let was_shipped =
         order.lines.iter().any(|line| !line.no_shipping) || order.tracking_no.is_some();
-    let external = order.payment.external.as_ref();
-    let is_in_doubt = external.is_some_and(|it| it.state != LinkState::Paid || it.total_differs);
-    let steps: &[&str] = match order.status {
-        OrderStatus::PaymentPending if order.external => &["extensions", "cancellations"],
-        OrderStatus::Paid if is_in_doubt => &["cancellations"],
-        OrderStatus::Canceled
-            if order.reinstated_as.is_none()
-                && (external.is_some_and(|it| it.paid_late) || transfers::was_reversed(order)) =>
-        {
-            &["reinstatements"]
-        }
-        _ if order.external && order.status != OrderStatus::Expired => &[],
-        OrderStatus::PaymentPending if order.address_required => &["extensions", "cancellations"],
-        OrderStatus::PaymentPending => &["settlements", "extensions", "cancellations"],
-        OrderStatus::Paid if order.attention.contains(&OrderConcern::Withdrawal) => {
-            &["cancellations"]
-        }
-        // Level 1, whose orders have no number, has no handover.
-        OrderStatus::Paid if !has_parcel && order.number.is_some() => {
-            &["deliveries/handover", "shipments", "cancellations"]
-        }
-        OrderStatus::Paid => &["shipments", "cancellations"],
-        OrderStatus::Shipping => &["deliveries", "shipments/correction"],
-        OrderStatus::Delivered
-            if order.status_assumed && v.shop.level.has(Feature::LateDeliveries) =>
-        {
-            &["deliveries", "shipments/correction"]
-        }
-        OrderStatus::Delivered | OrderStatus::Confirmed if was_shipped => &["shipments/correction"],
-        OrderStatus::ReturnRequested => &["return-receipts", "return-rejections"],
-        OrderStatus::Expired if order.reinstated_as.is_none() => &["reinstatements"],
-        OrderStatus::Canceled if order.changed_after_label => &["shipments/correction"],
-        _ => &[],
-    };
+    let delivery =
+        if order.status == OrderStatus::Paid { "deliveries/handover" } else { "deliveries" };
     let button = |step: &str| {
         let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "currency": order.total.currency });
         let has_amount = step.starts_with("settlements") || step.starts_with("transfers");
         let given = html! { (conflict::seen(order)) @if has_amount { (form::hidden("currency", &order.total.currency)) } };
         action::render(v, &format!("orders/{}/{step}", order.id), &path_of(order), &given, &values)
     };
-    html! {
-        @for step in steps { (button(step)) }
-        (return_receipt::button(v, order))
-        @if !order.external && v.may(op::refund_order::OPERATION) { (refund::button(v, order)) }
-        @for step in transfers::steps(v, order) { (button(step)) }
-        @if !order.external && may_withdraw(v, order) { (button("withdrawals")) }
-        @if has_parcel && v.may(op::set_any_order_address::OPERATION) && (order.status == OrderStatus::PaymentPending || (order.status == OrderStatus::Paid && !order.external)) {
-            (order_address::button(v, order, address))
+    let of = |action: &OrderAction| match action {
+        OrderAction::Settle => button("settlements"),
+        OrderAction::Deliver => button(delivery),
+        OrderAction::Ship => button("shipments"),
+        OrderAction::CorrectShipment if was_shipped => button("shipments/correction"),
+        OrderAction::Extend => button("extensions"),
+        OrderAction::ReceiveReturn => {
+            html! { (button("return-receipts")) (return_receipt::button(v, order)) }
         }
-    }
+        OrderAction::RejectReturn => button("return-rejections"),
+        OrderAction::Reinstate => button("reinstatements"),
+        OrderAction::Cancel => button("cancellations"),
+        OrderAction::Refund => refund::button(v, order),
+        OrderAction::RecordTransfer => transfers::step(v, order).map(button).unwrap_or_default(),
+        OrderAction::Waive => button("waivers"),
+        OrderAction::Withdraw => button("withdrawals"),
+        OrderAction::SetAddress | OrderAction::Redirect if has_parcel(order) => {
+            order_address::button(v, order, address)
+        }
+        OrderAction::Unpack => button("unpackings"),
+        _ => html! {},
+    };
+    html! { @for action in STEPS.iter().filter(|it| order.allows(it)) { (of(action)) } }
 }
 
 /// Renders the details of an order's payment, shipment and return.
 fn facts(v: &Visit, order: &OrderBody) -> Markup {
     let pay_by = order.pay_by.as_deref().filter(|_| order.status == OrderStatus::PaymentPending);
+    let at = |time: Option<&String>| time.map(|it| exact_time(v, it));
     let facts = [
         ("pay_by", pay_by.map(|at| exact_time(v, at))),
-        ("paid_at", order.paid_at.as_deref().map(|at| exact_time(v, at))),
+        ("bound_at", at(order.bound_at.as_ref().filter(|it| **it != order.placed_at))),
+        ("paid_at", at(order.paid_at.as_ref())),
+        ("packed_at", at(order.packed_at.as_ref())),
+        ("shipped_at", at(order.shipped_at.as_ref())),
+        ("delivered_at", at(order.delivered_at.as_ref())),
+        ("readdressed_at", at(order.readdressed_at.as_ref())),
         (
             "amount_paid",
             order

@@ -5,14 +5,16 @@ use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderAddress;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderAction;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
+use super::confirmation::is_confirmed;
 use super::field::Field;
 use super::field::Kind::{Choice, Text};
-use super::order_lookup::path_of;
-use super::{choices, conflict, if_allowed, redisplay, unfolding};
+use super::order_lookup::{load, path_of};
+use super::{choices, conflict, doubts, if_allowed, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form;
 use crate::format::address_lines;
@@ -32,6 +34,8 @@ const FIELDS: [(Field, bool); 8] = [
     (Field("region", Text), false),
 ];
 
+/// The end of the path of the form for an undeliverable parcel.
+const REDIRECT: &str = "/redirections";
 /// The prefix of the hidden fields with the address that the form was rendered from.
 const SHOWN: &str = "shown_";
 
@@ -41,8 +45,16 @@ pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddr
     let shown = json!(current);
     let values =
         current.map_or_else(|| json!({ "country": v.shop.home_country().code() }), |it| json!(it));
-    let form = address_form(v, &path_of(order), &values, &seen(order, &shown));
-    unfolding(&text!(v, "console-address-change"), &form)
+    let is_shipped = order.allows(&OrderAction::Redirect);
+    let form = address_form(v, &path_of(order), is_shipped, &values, &seen(order, &shown));
+    unfolding(
+        &if is_shipped {
+            text!(v, "console-address-redirect")
+        } else {
+            text!(v, "console-address-change")
+        },
+        &form,
+    )
 }
 
 /// Renders the hidden fields with the order's version, and with its address if staff can see that.
@@ -56,11 +68,18 @@ fn seen(order: &OrderBody, address: &Value) -> Markup {
 }
 
 /// Renders the form that changes an order's address, prefilled from `values`. `seen` holds the
-/// hidden fields that detect concurrent changes.
-fn address_form(v: &Visit, order_path: &str, values: &Value, seen: &Markup) -> Markup {
+/// hidden fields that detect concurrent changes. `is_shipped` means that the parcel was undeliverable.
+fn address_form(
+    v: &Visit,
+    order_path: &str,
+    is_shipped: bool,
+    values: &Value,
+    seen: &Markup,
+) -> Markup {
     html! {
-        form method="post" action={ (order_path) "/address" } {
+        form method="post" action={ (order_path) (if is_shipped { REDIRECT } else { "/address" }) } {
             (form::key()) (form::hidden("next", order_path)) (seen)
+            @if is_shipped { p.hint { (text!(v, "console-address-redirect-note")) } }
             @if values["recipient"].is_null() && !v.shop.details.show_customers { p.hint { (text!(v, "console-address-note")) } }
             div.fields {
                 @for (field, is_required) in FIELDS {
@@ -75,13 +94,21 @@ fn address_form(v: &Visit, order_path: &str, values: &Value, seen: &Markup) -> M
 /// Saves the submitted address of an order, or shows the form again after an error.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order_path = format!("/console/orders/{id}");
+    if !is_confirmed(v) && complete(v).is_ok() {
+        let order = load(v, id).await?;
+        if let Some(doubt) =
+            doubts::about_country(v, &order).filter(|_| !conflict::is_stale(v, &order))
+        {
+            return Ok(doubts::page(v, &order, &[doubt]));
+        }
+    }
     match replace(v, id).await {
         Ok(_) => Ok(Page::Redirect(order_path)),
         Err(error) if conflict::is_conflict(v, &error) => after_conflict(v, id).await,
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
             let shown = v.form().iter().filter(|(name, _)| name.starts_with(SHOWN));
             let seen = html! { (conflict::still_seen(v)) @for (name, value) in shown { (form::hidden(name, value)) } };
-            let form = || address_form(v, &order_path, &json!(v.form()), &seen);
+            let form = || address_form(v, &order_path, is_redirect(v), &json!(v.form()), &seen);
             Ok(redisplay(v, &text!(v, "console-address-change"), &problem, form))
         }
         Err(error) => Err(error),
@@ -110,7 +137,7 @@ async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     let form = |order: &OrderBody| {
         html! {
             @if let Some(address) = &current { div.customer { (address_lines(v, address)) } }
-            (address_form(v, &path_of(order), &values, &seen(order, &now)))
+            (address_form(v, &path_of(order), is_redirect(v), &values, &seen(order, &now)))
         }
     };
     conflict::page(v, &text!(v, "console-address-change"), form).await
@@ -119,5 +146,11 @@ async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// Sets the order's address from the submitted form, and returns the updated order.
 async fn replace(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
     let address = OrderAddress { address_id: None, address: Some(complete(v)?) };
-    v.send(conflict::guarded(v, v.keyed(op::set_any_order_address(id, &address)))).await
+    let set = if is_redirect(v) { op::redirect_order } else { op::set_any_order_address };
+    v.send(conflict::guarded(v, v.keyed(set(id, &address)))).await
+}
+
+/// Checks whether the submitted form is the one for an undeliverable parcel.
+fn is_redirect(v: &Visit) -> bool {
+    v.path().ends_with(REDIRECT)
 }

@@ -40,6 +40,7 @@ pub(super) async fn run(v: &Visit, text: &str) -> Result<Option<OrderSearchBody>
 /// it with older orders. The link is left out once no older orders remain.
 pub(super) fn reach(v: &Visit, search: &OrderSearchBody) -> Markup {
     html! {
+        @if search.similar { p.waiting { (text!(v, "console-search-similar")) } }
         @if let Some(at) = &search.searched_back_to {
             p.hint { (fill(&text!(v, "console-search-reach", count = search.searched, time = SLOT), &time(v, at))) }
         }

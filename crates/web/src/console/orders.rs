@@ -58,7 +58,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let mut reach = html! {};
     let is_free_text = kind == "external_subject" && orders.data.is_empty();
     if let Some(found) = order_search::run(v, if is_free_text { &search } else { "" }).await? {
-        if let ([only], 0) = (&*found.orders, found.searched) {
+        if let ([only], 0, false) = (&*found.orders, found.searched, found.similar) {
             return Ok(Page::Redirect(format!("/console/orders/{}", only.id)));
         }
         reach = order_search::reach(v, &found);
@@ -66,7 +66,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     }
     let (customers, notice) = customers::of(v, &orders.data).await?;
     let label = text!(v, "console-orders-search-label");
-    let kept = v.query_string(&["q", "status", "parcel", "pre_order", "attention"]);
+    let kept = v.query_string(&["q", "status", "parcel", "pre_order", "attention", "reservation"]);
     let here = format!("/console/orders?{}", kept.trim_start_matches('&'));
     let is_listed = v.query_param("attention").is_some();
     let body = html! {
@@ -124,10 +124,23 @@ async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageErro
 
 /// Fetches a page of orders with the URL's filters, plus the filter `name` if `value` is not empty.
 async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBody>, PageError> {
-    let page =
-        v.page(op::list_all_orders(), 30, &["status", "parcel", "pre_order", "attention"]).local();
+    let page = v
+        .page(
+            op::list_all_orders(),
+            30,
+            &["status", "parcel", "pre_order", "attention", "reservation"],
+        )
+        .local();
     let page = page.filter("pre_order", due_only(v).filter(|_| is_to_ship(v)));
     or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
+}
+
+/// Renders the badge of an order that is only a reservation, or is being packed.
+pub(super) fn stage_mark(v: &Visit, order: &OrderBody) -> Markup {
+    html! {
+        @if order.reservation { " " (badge(v, "only_reserved")) }
+        @if order.packed_at.is_some() { " " (badge(v, "being_packed")) }
+    }
 }
 
 /// Renders a table of orders, with a column for their customers if any are given.
@@ -140,7 +153,7 @@ pub(super) fn rows(v: &Visit, orders: &[OrderBody], customers: &[OrderCustomerBo
             } },
             or_dash(customer.map(customers::name)),
             or_dash(order.number.as_ref().map(|number| html! { code { (number) } })),
-            html! { (badge(v, &order.status)) (test_mark(v, order.test)) (attention::marks(v, order)) },
+            html! { (badge(v, &order.status)) (stage_mark(v, order)) (test_mark(v, order.test)) (attention::marks(v, order)) },
             time(v, &order.placed_at),
             cell(money(v, &order.total)),
         ]

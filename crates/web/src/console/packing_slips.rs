@@ -4,7 +4,7 @@ use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrdersRevealRequest;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::OrderConcern;
+use firstcome_api_types::packing::NewPacking;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -34,30 +34,29 @@ fn request(label: &str, cursor: &str) -> Markup {
     }
 }
 
-/// Renders the packing slips of the oldest paid orders that may be shipped today, except those with
-/// an undecided withdrawal or payment review. Reading their addresses is written to the audit log.
+/// Renders the packing slips of the oldest paid orders that may be shipped today, except those that
+/// wait for a decision, and marks them as being packed. Reading their addresses is written to the audit log.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let title = text!(v, "console-slips");
     let due = v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false);
-    let list = op::list_all_orders()
-        .page(SLIPS_MAX, v.optional_form_value("cursor"))
-        .query("status", "paid");
-    let mut page =
-        v.send(list.query("parcel", true).filter("pre_order", due).query("order", "asc")).await?;
-    let (mut under_review, mut cursor) = (Vec::new(), None::<String>);
-    loop {
-        let reviews =
-            v.send(op::list_payments().page(100, cursor).query("attention", "review")).await?;
-        under_review.extend(reviews.data.into_iter().map(|it| it.payment.order_id));
-        cursor = reviews.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
+    let list = || {
+        let page = op::list_all_orders().page(SLIPS_MAX, v.optional_form_value("cursor"));
+        page.query("status", "paid")
+            .query("parcel", true)
+            .filter("pre_order", due)
+            .query("order", "asc")
+    };
+    let mut page = v.send(list()).await?;
+    if v.offers(op::pack_orders::OPERATION) && !page.data.is_empty() {
+        let order_ids = page.data.iter().map(|it| it.id.clone()).collect();
+        v.send(op::pack_orders(&NewPacking { order_ids })).await?;
+        // A buyer may have changed an order just before it was marked, so the slips show a later read.
+        page = v.send(list()).await?;
+        page.data.retain(|it| it.packed_at.is_some());
     }
     // These orders wait for a decision, and must not leave.
-    page.data.retain(|it| {
-        !it.attention.contains(&OrderConcern::Withdrawal) && !under_review.contains(&it.id)
-    });
+    let under_review = under_review(v).await?;
+    page.data.retain(|it| !it.waits_for_decision() && !under_review.contains(&it.id));
     let mut customers = Vec::new();
     if !page.data.is_empty() {
         let order_ids = page.data.iter().map(|it| it.id.clone()).collect();
@@ -81,6 +80,20 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @for order in &page.data { (slip(v, order, address_of(order))) }
     };
     Ok(Page::private(title, body))
+}
+
+/// Returns the ids of all orders whose payment is under review.
+async fn under_review(v: &Visit) -> Result<Vec<String>, PageError> {
+    let (mut ids, mut cursor) = (Vec::new(), None::<String>);
+    loop {
+        let reviews =
+            v.send(op::list_payments().page(100, cursor).query("attention", "review")).await?;
+        ids.extend(reviews.data.into_iter().map(|it| it.payment.order_id));
+        cursor = reviews.next_cursor;
+        if cursor.is_none() {
+            return Ok(ids);
+        }
+    }
 }
 
 /// Renders the packing slip of one order: recipient, sender and items, without prices. Leaves out

@@ -12,6 +12,7 @@ use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
+use super::doubts;
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
 use super::{conflict, decimal, redisplay, unfolding};
@@ -26,15 +27,12 @@ use crate::words::word;
 /// The request fields that the form sends.
 pub(super) const FIELDS: [&str; 4] = ["amount", "lines", "restock", "reason"];
 
-/// Renders the button that expands to the refund form, if the order has units or money left to
-/// refund.
+/// Renders the button that expands to the refund form.
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
-    let has_units = units_left(order).iter().any(|units| *units > 0);
-    html! {
-        @if has_units || order.payment.refundable.amount > 0 {
-            (unfolding(&text!(v, "console-action-refund"), &refund_form(v, order, &Value::Null, &conflict::seen(order))))
-        }
-    }
+    unfolding(
+        &text!(v, "console-action-refund"),
+        &refund_form(v, order, &Value::Null, &conflict::seen(order)),
+    )
 }
 
 /// Checks whether refunded units go back into stock by default. They do not if the order is in
@@ -64,6 +62,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Markup) -> M
             (form::hidden("next", &path_of(order)))
             (seen)
             p.hint { (text!(v, "console-refund-note", left = money(v, &order.payment.refundable))) }
+            @if let Some(owed) = &order.payment.owed_back { p.waiting { (text!(v, "console-refund-already-owed", amount = money(v, owed))) } }
             @if order.shipping.amount > 0 { p.hint {
                 @let fee = money(v, &order.shipping);
                 @if order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds) { (text!(v, "console-refund-fee-last-unit", fee = fee)) }
@@ -126,6 +125,11 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (amount, units) = (entered_amount(v, order)?, entered_units(v, order)?);
     let restock = form::flag(v, "restock").map_err(|why| invalid(v, "restock", why))?;
     if !is_confirmed(v) {
+        let surplus = order.payment.surplus.as_ref().filter(|it| Some(it.amount) == amount);
+        if let Some(surplus) = surplus.filter(|_| units.iter().all(|it| *it == 0)) {
+            let note = text!(v, "console-refund-is-surplus", amount = money(v, surplus));
+            return Ok(doubts::page(v, order, &[note]));
+        }
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
     let lines = Some(order_lines::named(order, &units)).filter(|lines| !lines.is_empty());

@@ -1,4 +1,4 @@
-//! The start page: orders to ship, payments that need attention, drops, and revenue by day.
+//! The start page: orders to ship, awaited transfers, payments that need attention, drops, and revenue by day.
 //!
 //! Every part is one page of an index or a sum that the cluster keeps, so the cost does not grow with
 //! the number of orders. It names no customers, so it writes nothing and works without a leader.
@@ -8,13 +8,15 @@ use std::collections::BTreeMap;
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::revenue::RevenueBody;
-use firstcome_api_types::words::OrderConcern;
 use firstcome_domain::{Permission, Role};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{catalogue, cell, checklist, export, orders, packing_slips, payments, table, titled};
+use super::{
+    catalogue, cell, checklist, export, or_dash, orders, packing_slips, payments, table, titled,
+};
 use crate::error::PageError;
 use crate::format::{money, number, time};
 use crate::page::Page;
@@ -25,6 +27,8 @@ use crate::words::{SLOT, fill, word};
 const COUNTED_MAX: u32 = 50;
 /// The rows shown of each list.
 const ROWS_MAX: usize = 5;
+/// The rows shown of the awaited transfers.
+const AWAITED_MAX: usize = 10;
 /// The periods of the revenue, in days.
 const PERIODS: [&str; 3] = ["7", "30", "366"];
 
@@ -38,7 +42,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         // tickets, stay paid and can use up that limit.
         parcels = v.send(to_ship()).await?;
     }
-    parcels.data.retain(|it| !it.attention.contains(&OrderConcern::Withdrawal));
+    parcels.data.retain(|it| !it.waits_for_decision());
     let returns = v.send(with("return_requested")).await?;
     let mut listed = None;
     if v.shop.offers_field(op::list_all_orders::OPERATION, "attention") {
@@ -46,6 +50,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         listed =
             Some(v.send(any.query("order", "asc").local()).await?).filter(|it| !it.data.is_empty());
     }
+    let awaited = v.send(op::list_awaited_transfers().local()).await?.data;
     let role = Role::parse(v.send(op::get_me().local()).await?.role.as_str());
     let may = |permission: Permission| role.is_some_and(|role| permission.allows(role));
 
@@ -96,6 +101,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             (orders::rows(v, &parcels.data[..parcels.data.len().min(ROWS_MAX)], &[]))
             div.steps { @if may(Permission::ExportRun) { (export::parcels_button(v)) } (packing_slips::button(v)) }
         }
+        @if !awaited.is_empty() { (awaited_transfers(v, &awaited)) }
         @if !open_payments.is_empty() {
             h2 { (text!(v, "console-today-money")) }
             (payments::rows(v, open_payments))
@@ -105,6 +111,24 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @if let Some(revenue) = &revenue { (by_day(v, days, revenue)) }
     };
     Ok(titled(&word(v, "today"), &body))
+}
+
+/// Renders the first of the orders that await a bank transfer, with a link to all unpaid orders.
+fn awaited_transfers(v: &Visit, orders: &[OrderBody]) -> Markup {
+    let rows = orders.iter().take(AWAITED_MAX).map(|order| {
+        [
+            html! { a href={ "/console/orders/" (order.id) } { code { (order.name()) } } },
+            cell(money(v, order.payment.missing.as_ref().unwrap_or(&order.total))),
+            or_dash(order.pay_by.as_deref().map(|at| time(v, at))),
+        ]
+    });
+    html! { section #awaited {
+        h2 { (text!(v, "console-today-awaited")) }
+        (table(v, ["order", "missing", "pay_by"], rows))
+        @if orders.len() > AWAITED_MAX {
+            p { a href="/console/orders?status=payment_pending&reservation=false" { (text!(v, "console-today-all-unpaid")) } }
+        }
+    } }
 }
 
 /// Renders a dashboard counter: a label that links to `path`, and the number of items in `list`,

@@ -3,7 +3,7 @@
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::transfer::TransferBody;
-use firstcome_api_types::words::{OrderEnd, OrderStatus, TransferStatus};
+use firstcome_api_types::words::OrderAction;
 use maud::{Markup, html};
 use serde_json::json;
 
@@ -14,52 +14,24 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Returns the console actions for recording a transfer or a late payment for this order, or
-/// waiving what is missing, as suffixes of the order's path. There are none for an external or free
-/// order, or for a paid one for which no transfer is expected or recorded. If the feature level has
-/// no transfer records, the only action is a late payment, and an order that awaits payment has
-/// none.
-pub(super) fn steps(v: &Visit, order: &OrderBody) -> &'static [&'static str] {
-    let is_expected = order.transfer_asked
-        || v.shop.details.payment_instructions.is_some()
-        || order.paid_at.is_none();
-    if order.external
-        || order.total.amount == 0
-        || (!is_expected && order.payment.transfers.is_empty())
-    {
-        return &[];
-    }
-    let is_unpaid = order.status == OrderStatus::PaymentPending;
-    if !v.shop.offers(op::record_transfer::OPERATION) {
-        // This feature level has no transfer records. Money for an order that is paid or has ended
-        // can only be recorded as a late payment, which is owed back.
-        return if is_unpaid { &[] } else { &["settlements/late"] };
-    }
-    let has_ended = matches!(
-        order.status,
-        OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed
-    );
-    if has_ended && order.reinstated_as.is_none() {
+/// Returns the form for recording money for this order, as a suffix of the order's path. Returns `None` for
+/// an order that was paid without a transfer, in a shop that takes none.
+pub(super) fn step(v: &Visit, order: &OrderBody) -> Option<&'static str> {
+    if order.paid_at.is_some() && !order.transfer_possible && order.payment.transfers.is_empty() {
+        None
+    } else if !v.shop.offers(op::record_transfer::OPERATION) {
+        // This feature level has no transfer records, so the money can only be recorded as owed back.
+        Some("settlements/late")
+    } else if order.reason.is_some() && order.reinstated_as.is_none() {
         // Money that arrives after the order ended either reinstates it or is owed back.
-        &["transfers/late"]
-    } else if order.payment.missing.is_some() && !order.address_required {
-        // The buyer has paid only a part. Staff can record another transfer or waive the rest.
-        &["transfers", "waivers"]
+        Some("transfers/late")
     } else {
-        &["transfers"]
+        Some("transfers")
     }
-}
-
-/// Returns whether staff ended the order as unpaid, after they had recorded a transfer for it by
-/// mistake.
-pub(super) fn was_reversed(order: &OrderBody) -> bool {
-    order.paid_at.is_none()
-        && order.reason == Some(OrderEnd::ByStaff)
-        && order.payment.transfers.iter().any(|it| it.status == TransferStatus::Reversed)
 }
 
 /// Renders a table of the bank transfers recorded for an order, or nothing if there are none. Adds
-/// a button for reversing one, unless all are reversed or the visitor may not do that.
+/// a button for reversing one, if that is possible.
 pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
     let rows = transfers.iter().map(|it| {
         let status = cell(word(v, format!("transfer.{}", it.status)));
@@ -78,7 +50,7 @@ pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) 
         @if !transfers.is_empty() {
             h2 { (word(v, "transfers")) }
             (table(v, ["number", "received_at", "amount", "reference", "status"], rows))
-            @if transfers.iter().any(|it| it.status != TransferStatus::Reversed) {
+            @if order.allows(&OrderAction::ReverseTransfer) {
                 div.steps { (action::render(v, &path, &path_of(order), &given, &json!({ "currency": currency }))) }
             }
         }

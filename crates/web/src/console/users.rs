@@ -1,13 +1,17 @@
 //! Users, their sessions, and API keys.
 
 use firstcome_api_types::op;
+use firstcome_api_types::order::{NewCancellation, OrderBody};
 use firstcome_api_types::user::StaffUserBody;
 use firstcome_i18n::text;
 use maud::html;
 
 use super::field::ROLES;
-use super::{action, cell, edit, link, more, or_dash, search, second_factor, table, titled};
+use super::{
+    action, cell, edit, link, more, or_dash, orders, search, second_factor, table, titled,
+};
 use crate::error::{PageError, or_nothing};
+use crate::form;
 use crate::format::time;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -41,6 +45,8 @@ pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
         let end = action::button(v, &format!("users/{id}/sessions/{}/removal", session.id));
         [time(v, &session.created_at), time(v, &session.last_used_at), end]
     });
+    let is_blocked = user.status.as_str() == "blocked" && v.offers(op::cancel_any_order::OPERATION);
+    let unpaid = if is_blocked { unpaid_orders(v, id).await? } else { Vec::new() };
     let body = html! {
         p.facts {
             (badge(v, &user.status)) span { (word(v, &user.role)) } code { (id) }
@@ -53,11 +59,44 @@ pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
             (edit::button(v)) (action::button(v, &format!("users/{id}/reveals")))
             (reset)
         }
+        @if !unpaid.is_empty() {
+            h2 { (text!(v, "console-users-unpaid")) }
+            (orders::rows(v, &unpaid, &[]))
+            form method="post" action={ "/console/users/" (id) "/order-cancellations" } {
+                (form::key()) (form::hidden("orders", &seen(&unpaid)))
+                button { (text!(v, "console-users-cancel-unpaid", count = unpaid.len())) }
+            }
+        }
         h2 { (text!(v, "console-users-sessions")) }
         (table(v, ["created", "last_used", "action"], rows))
         (more(v, &sessions, ""))
     };
     Ok(titled(name_of(&user), &body))
+}
+
+async fn unpaid_orders(v: &Visit, customer: &str) -> Result<Vec<OrderBody>, PageError> {
+    let orders =
+        op::list_all_orders().query("customer_id", customer).query("status", "payment_pending");
+    Ok(v.send(orders.query("limit", 100)).await?.data)
+}
+
+/// Encodes orders as space-separated `id:version` pairs, for the form that cancels them.
+fn seen(orders: &[OrderBody]) -> String {
+    orders.iter().map(|it| format!("{}:{}", it.id, it.version)).collect::<Vec<_>>().join(" ")
+}
+
+/// Cancels the unpaid orders of a blocked customer that the page showed, and redirects to that page. It
+/// skips an order that has changed since or is being paid, so the page lists that one again if it is unpaid.
+pub(super) async fn cancel_unpaid(v: &Visit, id: &str) -> Result<Page, PageError> {
+    for (order, version) in v.form_value("orders").split(' ').filter_map(|it| it.split_once(':')) {
+        let cancel = op::cancel_any_order(order, &NewCancellation::default());
+        let key = format!("{}-{order}", v.form_value("key"));
+        match v.send(cancel.key(&key).if_match(format!("\"{version}\""))).await {
+            Err(PageError::Refused(problem)) if matches!(problem.status, 409 | 412) => {}
+            canceled => drop(canceled?),
+        }
+    }
+    Ok(Page::Redirect(format!("/console/users/{id}")))
 }
 
 pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {

@@ -55,11 +55,11 @@ pub(super) fn field(
 }
 
 /// Renders the field for a phone number, which may stay empty.
-pub(super) fn phone(v: &Visit, value: &str) -> Markup {
+pub(super) fn phone(v: &Visit, value: &str, is_required: bool) -> Markup {
     html! {
         label {
-            (text!(v, "common-phone")) span.optional { " " (text!(v, "address-optional")) }
-            input type="tel" name="phone" value=(value) autocomplete="tel" aria-invalid=[is_invalid(v, "phone")];
+            (text!(v, "common-phone")) @if !is_required { span.optional { " " (text!(v, "address-optional")) } }
+            input type="tel" name="phone" value=(value) autocomplete="tel" required[is_required] aria-invalid=[is_invalid(v, "phone")];
             (error(v, "phone"))
         }
     }

@@ -116,6 +116,6 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
             (by_country("city", address.city.as_deref(), "address-level2"))
         }
         (by_country("region", address.region.as_deref(), "address-level1"))
-        (phone(v, &address.phone))
+        (phone(v, &address.phone, v.shop.details.phone_required))
     }
 }

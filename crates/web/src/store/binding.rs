@@ -26,6 +26,11 @@ pub(super) fn can_reserve(v: &Visit) -> bool {
     v.shop.level.has(Feature::Reservations)
 }
 
+/// Returns whether the cluster's feature level lets a reservation expire early if its buyer leaves.
+pub(super) fn has_short_holds(v: &Visit) -> bool {
+    v.shop.level.has(Feature::ShortHolds)
+}
+
 /// Checks whether the buyer has yet to press the button that makes the order legally binding. This
 /// is false once they have committed to a bank transfer, even if they then pay in another way.
 pub(super) const fn is_due(order: &OrderBody) -> bool {

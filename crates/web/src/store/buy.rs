@@ -23,7 +23,7 @@ use crate::form::hidden;
 use crate::format::money;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
-use crate::visit::{Object, Visit, price_field_of};
+use crate::visit::{Object, Typed, Visit, price_field_of};
 use crate::{form, url};
 
 /// The field with the variants of the chosen colour. Without script, a size of another may still be checked.
@@ -94,6 +94,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         address: None,
         address_later,
         reserve: binding::can_reserve(v),
+        short_hold: binding::has_short_holds(v),
         expected_total,
         access_code: v.access_code(),
     };
@@ -107,7 +108,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     };
     let key = order_key(v, quantity);
     if !is_sale
-        && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, target, &key)).await?
+        && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, &[target], &key)).await?
     {
         // The question repeats the form, so a new price has to be accepted first.
         return Ok(match shown.zip(current().await?) {
@@ -124,6 +125,9 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         Err(error) => ask_for_address(v, error),
     }
 }
+
+/// How many ended orders one page can have placed before its button only leads to the last of them.
+const REPLAYS_MAX: usize = 10;
 
 /// The result of placing an order.
 pub(super) enum Ordered {
@@ -157,7 +161,7 @@ pub(super) async fn order(
         Ordered::Placed(order.id.clone())
     };
     let first = |id, later| request(id, later, expected.clone());
-    let total = match post_with_address(v, key, address, first).await {
+    let total = match post_order(v, key, address, first).await {
         Ok(order) => return Ok(placed(&order)),
         Err(error) => error.new_total().cloned().ok_or(error)?,
     };
@@ -168,7 +172,7 @@ pub(super) async fn order(
     // Only the shipping fee differs from what this node expected. Retry, so that the buyer does not
     // lose the units.
     let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
-    let order = post_with_address(v, &key, address, second).await?;
+    let order = post_order(v, &key, address, second).await?;
     Ok(placed(&order))
 }
 
@@ -241,24 +245,57 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
     address.country.as_deref().unwrap_or_else(|| v.shop.country.code())
 }
 
-/// Posts an order or a waitlist entry. `request` builds the request from `address_id` and
-/// `address_later`. Without an `address`, the buyer gives one later.
+/// Sends the request that places an order or joins a waitlist, under the idempotency key `key`. `request`
+/// builds it from `address_id` and `address_later`. It names the saved `address`, unless there is none or
+/// the shop cannot use it. The buyer then gives an address after the units are held.
 pub(super) async fn post_with_address<T: Object>(
     v: &Visit,
     key: &str,
     address: Option<&Destination>,
     request: impl Fn(Option<String>, bool) -> Request<T>,
-) -> Result<Arc<T>, PageError> {
+) -> Result<Typed<T>, PageError> {
     let (id, is_later) = (address.map(|it| it.address_id.clone()), address.is_none());
+    // Neither of these refusals uses up the key.
     match v.send_typed(request(id, is_later).key(key)).await {
-        // Feature level 1 has no late addresses. This refusal does not use up the key.
+        // Feature level 1 has no late addresses.
         Err(PageError::Refused(problem))
             if is_later && problem.code == Code::FeatureUnavailable =>
         {
             v.send_typed(request(None, false).key(key)).await
         }
+        // The address was saved before the shop required a phone number.
+        Err(PageError::Refused(problem))
+            if v.shop.details.phone_required && problem.wants_address() =>
+        {
+            v.send_typed(request(None, true).key(key)).await
+        }
         response => response,
     }
+}
+
+/// Places an order as [`post_with_address`] does. If `key` has already placed one that has ended unpaid,
+/// places a new one: a page that the browser shows again without scripts still has its old key.
+async fn post_order(
+    v: &Visit,
+    key: &str,
+    address: Option<&Destination>,
+    request: impl Fn(Option<String>, bool) -> Request<OrderBody>,
+) -> Result<Arc<OrderBody>, PageError> {
+    let mut placed = post_with_address(v, key, address, &request).await?;
+    for _ in 0..REPLAYS_MAX {
+        if !placed.is_replay || !Box::pin(has_ended_unpaid(v, &placed.object.id)).await? {
+            break;
+        }
+        // The new key follows from the old order, so a retry of this request finds the new order.
+        let key = format!("{}-again", placed.object.id);
+        placed = Box::pin(post_with_address(v, &key, address, &request)).await?;
+    }
+    Ok(placed.object)
+}
+
+async fn has_ended_unpaid(v: &Visit, id: &str) -> Result<bool, PageError> {
+    let order = v.send(op::get_order(id)).await?;
+    Ok(order.reason.is_some() && order.paid_at.is_none() && order.reinstated_as.is_none())
 }
 
 /// Turns an error about the delivery address into a redirect to the account's address form, and

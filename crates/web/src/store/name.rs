@@ -28,7 +28,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
         v.form().get(name).or(stored.as_ref()).cloned().unwrap_or_default()
     };
     let page = |problem: Option<&Problem>| {
-        let phone = phone(v, &typed("phone", &user.phone));
+        let phone = phone(v, &typed("phone", &user.phone), false);
         let content = html! { (form(v, &typed("name", &user.name), &back, &phone)) p { a href=(back) { (text!(v, "error-back")) } } };
         form_page(v, &text!(v, "account-change-name"), problem, &content)
     };

@@ -2,17 +2,18 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::OrderStatus;
+use firstcome_api_types::words::OrderAction;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::binding;
 use super::order::{progress, summary};
 use crate::error::PageError;
-use crate::format::money;
+use crate::format::{money, time};
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
+use crate::words::{SLOT, fill};
 
 /// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other
 /// way to pay. A reservation gets no bank details yet, only the button that commits to a transfer
@@ -37,10 +38,7 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
 /// unless it is a reservation that is ready to be paid here and the shop accepts transfers.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
-    let is_open = order.reservation
-        && order.status == OrderStatus::PaymentPending
-        && !order.address_required
-        && !order.external;
+    let is_open = order.reservation && order.allows(&OrderAction::Commit) && !order.external;
     if !is_open || v.shop.details.payment_instructions.is_none() {
         return Ok(Page::Redirect(url::order(id)));
     }
@@ -67,7 +65,13 @@ fn path(order: &str) -> String {
 /// Renders the button that commits the buyer to a bank transfer, with a note that the bank details
 /// follow. `page` is the path to return to if the total has changed.
 fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
-    html! { p { (text!(v, "checkout-transfer-follows")) } (binding::form(v, order, page)) }
+    html! {
+        p {
+            (text!(v, "checkout-transfer-follows"))
+            @if let Some(at) = &order.full_pay_by { " " (fill(&text!(v, "checkout-transfer-until", time = SLOT), &time(v, at))) }
+        }
+        (binding::form(v, order, page))
+    }
 }
 
 /// Renders the shop's bank transfer instructions, the amount due and the payment reference.

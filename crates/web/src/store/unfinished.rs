@@ -90,13 +90,13 @@ pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     }
 }
 
-/// Returns a confirmation page if this browser remembers an unpaid order for this product's general
-/// stock. Returns `None` if not, if the buyer has confirmed, or if the idempotency `key` shows a
+/// Returns a confirmation page if this browser remembers an unpaid order for the general stock of
+/// one of these products. Returns `None` if not, if the buyer has confirmed, or if the idempotency `key` shows a
 /// retry. Also updates the cookies of the orders that it reads. Sales do not need this, because the
 /// API refuses a second unpaid order there.
 pub(super) async fn ask_before_repeating(
     v: &Visit,
-    product: &str,
+    products: &[&str],
     key: &str,
 ) -> Result<Option<Page>, PageError> {
     let click = fingerprint(key);
@@ -114,7 +114,10 @@ pub(super) async fn ask_before_repeating(
             order => order?,
         };
         note(v, &order);
-        let has_it = order.lines.iter().any(|it| it.product_id == product && it.sale_id.is_none());
+        let has_it = order
+            .lines
+            .iter()
+            .any(|it| products.contains(&it.product_id.as_str()) && it.sale_id.is_none());
         if has_it && order.status == OrderStatus::PaymentPending {
             return Ok(Some(question(v, &order)));
         }
@@ -138,7 +141,7 @@ fn question(v: &Visit, order: &OrderBody) -> Page {
             p { @for line in &order.lines { strong { (line.full_name()) " × " (line.quantity) } br; } }
             p { (text!(v, "unfinished-repeated-hint")) }
             p { a.button.big href=(url::order(&order.id)) { (text!(v, "unfinished-go-on")) } }
-            form method="post" action="/orders" {
+            form method="post" action=(v.path()) {
                 @for (name, value) in v.form().iter().filter(|(name, _)| *name != "key") { (hidden(name, value)) }
                 (form::key()) (hidden(ANOTHER, "true"))
                 button.big.quiet { (text!(v, "unfinished-another")) }

@@ -80,9 +80,11 @@ pub(super) async fn enter(
         address: None,
         address_later,
         reserve: binding::can_reserve(v),
+        short_hold: binding::has_short_holds(v),
         access_code: v.access_code(),
     };
-    post_with_address(v, key, address.as_ref(), |id, later| join(target, &body(id, later))).await
+    let request = |id, later| join(target, &body(id, later));
+    Ok(post_with_address(v, key, address.as_ref(), request).await?.object)
 }
 
 /// Renders the page that offers to order instead of joining the waitlist, because units have become

@@ -50,16 +50,18 @@ impl Api<'_> {
 
     /// Sends an API request and returns the response object. Takes it as a Rust value if the route
     /// offers that, and otherwise decodes the JSON body.
-    async fn send_typed<T: Object>(self, request: Request<T>) -> Result<Arc<T>, PageError> {
+    async fn send_typed<T: Object>(self, request: Request<T>) -> Result<Typed<T>, PageError> {
         let call = request.call;
         let mut response = Self { accept: Some(AcceptTyped), ..self }.open(&call).await?;
+        let is_replay = response.headers().contains_key("idempotency-replayed");
         let object = match response.extensions_mut().remove() {
             Some(TypedBody(object)) => {
                 object.downcast().map_err(|_| serde::de::Error::custom("not the operation's type"))
             }
             None => decode(collect(response).await?.body()).map(Arc::new),
         };
-        object.map_err(|why| Self::unreadable(call.is_write(), why))
+        let object = object.map_err(|why| Self::unreadable(call.is_write(), why))?;
+        Ok(Typed { object, is_replay })
     }
 }
 
@@ -102,7 +104,7 @@ impl Visit {
     pub(crate) async fn send_typed<T: Object>(
         &self,
         request: Request<T>,
-    ) -> Result<Arc<T>, PageError> {
+    ) -> Result<Typed<T>, PageError> {
         self.api(true).send_typed(request).await
     }
 
@@ -122,10 +124,10 @@ impl Visit {
         if self.is_caught_up.load(Ordering::Relaxed) {
             match self.send_typed(request.clone().local()).await {
                 Err(PageError::Refused(problem)) if problem.status == 404 => {}
-                answer => return answer,
+                answer => return Ok(answer?.object),
             }
         }
-        self.send_typed(request).await
+        Ok(self.send_typed(request).await?.object)
     }
 
     /// Returns when the browser's access token expires, or `None` without a usable token.
@@ -164,9 +166,9 @@ impl Visit {
     ) -> Result<Arc<T>, PageError> {
         match self.api(false).send_typed(request.clone().local()).await {
             Err(PageError::Refused(problem)) if problem.status == 404 => {
-                self.api(false).send_typed(request).await
+                Ok(self.api(false).send_typed(request).await?.object)
             }
-            answer => answer,
+            answer => Ok(answer?.object),
         }
     }
 
@@ -354,4 +356,11 @@ async fn collect(response: Response) -> Result<Response<Bytes>, PageError> {
     let (head, body) = response.into_parts();
     let body = body.collect().await.map_err(|_| PageError::Timeout)?.to_bytes();
     Ok(Response::from_parts(head, body))
+}
+
+/// The response to a request that was sent with [`Visit::send_typed`].
+pub(crate) struct Typed<T> {
+    pub(crate) object: Arc<T>,
+    /// It is the stored response to an earlier request with the same idempotency key.
+    pub(crate) is_replay: bool,
 }

@@ -4,6 +4,7 @@ mod client;
 pub(crate) mod language;
 mod refusal;
 
+pub(crate) use self::client::Typed;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 

@@ -199,10 +199,24 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         ["orders", _, "deliveries", "handover"] => {
             labelled(op::deliver_order::OPERATION, text!(locale, "console-action-hand-over"))
         }
-        ["orders", _, "deliveries"] => labelled(
-            op::deliver_order::OPERATION,
-            text!(locale, "console-action-mark-as-delivered"),
-        ),
+        ["orders", _, "deliveries"] => Action {
+            optional: &[Field("delivered_at", Time)],
+            ..labelled(
+                op::deliver_order::OPERATION,
+                text!(locale, "console-action-mark-as-delivered"),
+            )
+        },
+        ["orders", _, "unpackings"] => Action {
+            note: Some(text!(locale, "console-unpack-note")),
+            ..labelled(op::unpack_order::OPERATION, text!(locale, "console-unpack"))
+        },
+        ["orders", _, "cancellation-rejections"] => Action {
+            required: &[Field("reason", Text)],
+            ..labelled(
+                op::reject_cancellation::OPERATION,
+                text!(locale, "console-cancellation-reject"),
+            )
+        },
         ["orders", _, "return-receipts"] => Action {
             required: &[Field("restock", Question)],
             ..labelled(

@@ -38,6 +38,7 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
 ];
 const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
+    Field("commit_within_seconds", Number),
     Field("pay_attempts", Number),
     Field("confirm_grace_seconds", Number),
     Field("checkout", Pick(&["here", "external"])),

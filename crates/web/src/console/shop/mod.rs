@@ -48,6 +48,7 @@ const REGION: &[Field] = &[
     TAX_RATE,
     Field("payment_instructions", Paragraphs),
     Field("delivery_time", Text),
+    Field("phone_required", Flag),
 ];
 const SELLER: &[Field] = &[
     Field("seller.legal_name", Text),

@@ -14,6 +14,7 @@ use crate::intent;
 use crate::page::Page;
 use crate::problem::Problem;
 use crate::store::buy;
+use crate::store::load::sale as load_sale;
 use crate::url;
 use crate::visit::Visit;
 
@@ -22,7 +23,7 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     match change(v).await {
         Err(PageError::Refused(problem))
             if problem.inputs().iter().any(|it| it.0.starts_with("quantity"))
-                || problem.code == Code::PriceChanged =>
+                || matches!(problem.code, Code::PriceChanged | Code::LimitReached) =>
         {
             page(v, Some(&problem)).await
         }
@@ -42,6 +43,9 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     if quantity == 0 || !v.form().contains_key("add") {
         return set(v, target, quantity).await;
     }
+    if url::is_sale(target) {
+        require_room(v, target, quantity).await?;
+    }
     // A sale has a limit, which a second click should not exceed.
     let items = if url::is_sale(target) { Vec::new() } else { load(v).await? };
     let before = items.iter().find(|it| it.target_id == target);
@@ -58,4 +62,21 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     Err(PageError::Refused(
         Problem::conflict(Code::PriceChanged, text!(v, "buy-price-changed"), detail).into(),
     ))
+}
+
+/// Fails if `quantity` units of the sale `target`, together with the other variants of that sale in the
+/// cart, exceed its limit per customer.
+async fn require_room(v: &Visit, target: &str, quantity: u32) -> Result<(), PageError> {
+    let Ok(sale) = load_sale(v, target).await else { return Ok(()) };
+    let Some(parent) = &sale.parent_id else { return Ok(()) };
+    let whole = load_sale(v, parent).await?;
+    let is_other = |id: &str| id != target && whole.variants.iter().any(|it| it.sale_id == id);
+    let others: u32 =
+        load(v).await?.iter().filter(|it| is_other(&it.target_id)).map(|it| it.quantity).sum();
+    if others == 0 || others + quantity <= sale.per_customer_limit {
+        return Ok(());
+    }
+    let title = text!(v, "wishlist-over-limit", count = sale.per_customer_limit);
+    let problem = Problem::conflict(Code::LimitReached, title, text!(v, "wishlist-other-size"));
+    Err(PageError::Refused(problem.into()))
 }

@@ -13,13 +13,18 @@ use super::{load, page, total};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::problem::Problem;
-use crate::store::binding;
 use crate::store::buy::{self, Ordered};
+use crate::store::{binding, unfinished};
 use crate::url;
 use crate::visit::Visit;
 
 /// Orders everything in the cart. A refusal is shown in the cart, at its item.
 pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
+    let shown = lines(v).unwrap_or_default();
+    let products: Vec<_> = shown.iter().filter(|it| it.typed > 0).map(|it| it.target).collect();
+    if let Some(page) = unfinished::ask_before_repeating(v, &products, v.form_value("key")).await? {
+        return Ok(page);
+    }
     match order(v).await {
         Ok(id) => {
             let mut cookies = v.cookies.lock();
@@ -78,6 +83,7 @@ async fn order(v: &Visit) -> Result<String, PageError> {
         address: None,
         address_later,
         reserve: binding::can_reserve(v),
+        short_hold: binding::has_short_holds(v),
         expected_total,
         access_code: v.access_code(),
     };

@@ -95,6 +95,7 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
             (waits)
             form #cart.costs method="post" action="/wishlist/orders" {
                 (form::key()) (hidden("next", "/wishlist")) (hidden(lines::SHOWN, &lines::shown(&items)))
+                (super::unfinished::answer(v))
                 @if let Some(total) = &total {
                     (price_fields(total, no_shipping))
                     (costs(v, total, (!no_shipping).then_some(country)))

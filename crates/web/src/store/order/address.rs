@@ -6,13 +6,14 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_api_types::user::UserBody;
+use firstcome_api_types::words::OrderAction;
 use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::elsewhere;
-use super::{has_parcel, is_confirming, is_unshipped, load, page, progress};
+use super::{has_parcel, is_unshipped, load, page, progress};
 use crate::error::PageError;
 use crate::form::{hidden, problem_alert};
 use crate::format::address_lines;
@@ -40,11 +41,8 @@ pub(super) async fn section(
     refusal: Option<&Problem>,
 ) -> Result<Markup, PageError> {
     let is_changeable = has_parcel(order)
-        && is_unshipped(order)
-        && !is_confirming(order)
-        && !elsewhere::is_paid_externally(order)
-        && !elsewhere::is_closing(order)
-        && !elsewhere::awaits_settlement(order);
+        && order.allows(&OrderAction::SetAddress)
+        && !elsewhere::is_closing(order);
     let current = order.address.as_ref().filter(|_| has_parcel(order));
     let forms = if is_changeable {
         let saved = v.send(op::list_addresses().local()).await?;

@@ -127,7 +127,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     } else {
         None
     };
-    let steps = steps::buttons(v, order).await?;
+    let steps = steps::buttons(v, order);
     let parcel = order
         .lines
         .iter()

@@ -1,7 +1,7 @@
 //! An order's status in words. A status that a timer assumed is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::words::{OrderConcern, OrderEnd, OrderStatus};
+use firstcome_api_types::words::{OrderEnd, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -51,6 +51,16 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::Expired if order.reservation || order.total.amount == 0 => {
             text!(v, "order-status-reservation-expired")
         }
+        // An order that was fully paid expires only for lack of an address.
+        OrderStatus::Expired
+            if order
+                .payment
+                .received
+                .as_ref()
+                .is_some_and(|it| it.amount >= order.total.amount) =>
+        {
+            text!(v, "order-status-ended")
+        }
         OrderStatus::Expired => text!(v, "order-status-expired"),
         _ => text!(v, "order-status-payment-failed"),
     }
@@ -61,7 +71,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
 pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     let has_parcel = has_parcel(order);
     html! {
-        @if order.status == OrderStatus::Paid && !order.attention.contains(&OrderConcern::Withdrawal) {
+        @if order.status == OrderStatus::Paid && !order.waits_for_decision() {
             div.won {
                 p { strong { (text!(v, "order-thanks")) } }
                 @if has_parcel && !order.external { p { (text!(v, "order-thanks-parcel")) } }
@@ -70,8 +80,9 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         @if order.status_assumed && matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered) {
             p { (text!(v, "order-assumed-hint")) }
         }
+        (cancellation_request(v, order))
         @if let Some(text) = why_canceled(v, order) { p { (text) } }
-        @if may_have_transferred(v, order) {
+        @if may_have_transferred(order) {
             p.waiting {
                 @if order.status == OrderStatus::Expired { (text!(v, "order-transfer-expired")) }
                 @else { (text!(v, "order-transfer-ended")) }
@@ -95,6 +106,7 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         @if let Some(reason) = &order.return_rejection {
             p.refused { (text!(v, "order-return-rejected")) " " q { (reason) } }
         }
+        @if let Some(at) = order.shipped_at.as_ref().filter(|_| has_parcel) { p { (fill(&text!(v, "order-shipped-at", time = SLOT), &time(v, at))) } }
         @if let Some(carrier) = &order.carrier { p { (text!(v, "order-carrier", carrier = carrier)) } }
         @if let Some(number) = &order.tracking_no {
             @let link = html! { @match tracking::url(order.carrier.as_deref(), number) {
@@ -121,17 +133,23 @@ pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<Str
     })
 }
 
-/// Returns whether an order has ended unpaid while a transfer may be on its way, because one was
-/// requested or offered. This is false once a payment is recorded or the order is reinstated.
-fn may_have_transferred(v: &Visit, order: &OrderBody) -> bool {
-    let is_offered = v.shop.details.payment_instructions.is_some()
-        && order.total.amount > 0
-        && !order.external
-        && !order.reservation;
-    matches!(
-        order.status,
-        OrderStatus::Expired | OrderStatus::Canceled | OrderStatus::PaymentFailed
-    ) && (order.transfer_asked || is_offered)
+/// Returns whether an order has ended without any money while a transfer may be on its way.
+const fn may_have_transferred(order: &OrderBody) -> bool {
+    order.reason.is_some()
+        && order.transfer_possible
         && order.payment.captures.is_empty()
         && order.reinstated_as.is_none()
+}
+
+/// Renders what has become of the buyer's request to cancel, unless it was granted.
+fn cancellation_request(v: &Visit, order: &OrderBody) -> Markup {
+    let Some(request) = &order.cancellation_request else { return html! {} };
+    html! { @match &request.decision {
+        None => p.waiting { (text!(v, "order-cancellation-requested")) },
+        Some(it) if it.accepted => {},
+        Some(it) => p.refused { @match &it.reason {
+            Some(reason) => { (text!(v, "order-cancellation-rejected")) " " q { (reason) } },
+            None => (text!(v, "order-cancellation-too-late")),
+        } },
+    } }
 }

@@ -3,22 +3,19 @@
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewReturn, OrderBody};
-use firstcome_api_types::words::OrderStatus;
-use firstcome_domain::Feature;
+use firstcome_api_types::words::{OrderAction, OrderStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::elsewhere;
-use super::{has_parcel, is_confirming, is_unshipped, load, returns, withdrawal};
+use super::{has_parcel, load, returns, withdrawal};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::{money, time};
-use crate::order_lines::{may_withdraw, units_left};
+use crate::order_lines::units_left;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::store::legal;
-use crate::store::load::ms_until;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
@@ -58,15 +55,14 @@ impl Step {
     }
 
     fn is_offered(self, order: &OrderBody) -> bool {
-        match self {
-            Self::Cancel => is_unshipped(order) && !is_confirming(order),
-            Self::Receive => order.status == OrderStatus::Delivered,
-            Self::Return => {
-                matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered)
-                    && order.lines.iter().any(|line| line.returnable && units_left(line) > 0)
-            }
-            Self::WithdrawReturn => order.status == OrderStatus::ReturnRequested,
-        }
+        order.allows(&match self {
+            // The rules let a program cancel an order that is being packed, but the storefront only asks.
+            Self::Cancel if order.packed_at.is_some() => OrderAction::RequestCancellation,
+            Self::Cancel => OrderAction::Cancel,
+            Self::Receive => OrderAction::Confirm,
+            Self::Return => OrderAction::Return,
+            Self::WithdrawReturn => OrderAction::WithdrawReturn,
+        })
     }
 
     fn is_done(self, order: &OrderBody) -> bool {
@@ -92,6 +88,7 @@ impl Step {
     fn label(self, v: &Visit, order: &OrderBody) -> String {
         match self {
             Self::Cancel if order.reservation => text!(v, "order-cancel-reservation"),
+            Self::Cancel if order.packed_at.is_some() => text!(v, "order-request-cancellation"),
             Self::Cancel => text!(v, "order-cancel-order"),
             Self::Receive if has_parcel(order) => text!(v, "order-i-have-received-it"),
             Self::Receive => text!(v, "order-complete"),
@@ -109,62 +106,44 @@ impl Step {
     }
 }
 
-/// Renders why an order's terms forbid its buyer to cancel it: a remaining item needs no shipping
-/// and is not returnable, or its `cancel_until` has passed. Returns `None` otherwise, and also if
-/// the order is external or not in status `Paid`, or the feature level lacks such terms.
-async fn cancel_restriction(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
-    if order.external
-        || order.status != OrderStatus::Paid
-        || !v.shop.level.has(Feature::CancellationTerms)
-    {
-        return Ok(None);
+/// Renders why the buyer cannot cancel a paid order, if its terms are the reason: a remaining item needs no
+/// shipping and is not returnable, or its `cancel_until` has passed.
+fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Markup> {
+    if order.external || order.status != OrderStatus::Paid || order.allows(&OrderAction::Cancel) {
+        return None;
     }
     let lines = || order.lines.iter().filter(|line| units_left(line) > 0);
     if let Some(line) = lines().find(|line| line.no_shipping && !line.returnable) {
-        return Ok(Some(html! { (text!(v, "order-cancel-final-sale", name = line.full_name())) }));
+        return Some(html! { (text!(v, "order-cancel-final-sale", name = line.full_name())) });
     }
-    let first =
-        lines().filter_map(|line| Some((line.cancel_until.as_deref()?, line.full_name()))).min();
-    let Some((until, name)) = first else { return Ok(None) };
-    let why =
-        || fill(&text!(v, "order-cancel-too-late", name = name, time = SLOT), &time(v, until));
-    Ok((ms_until(v, until).await? <= 0).then(why))
+    let (until, name) =
+        lines().filter_map(|line| Some((line.cancel_until.as_deref()?, line.full_name()))).min()?;
+    Some(fill(&text!(v, "order-cancel-too-late", name = name, time = SLOT), &time(v, until)))
 }
 
 /// Renders a button for each action that the buyer can take on the order now, such as canceling or
 /// returning it.
-pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
-    let bound = cancel_restriction(v, order).await?;
-    // With the withdrawal function, the buyer's report only confirms what a timer has assumed.
-    let keeps_window = withdrawal::applies(v, order);
-    let is_offered = |step: &Step| {
-        step.is_offered(order)
-            && !elsewhere::is_paid_externally(order)
-            && !elsewhere::is_closing(order)
-            && (*step != Step::Cancel || bound.is_none())
-            && (*step != Step::Receive || !keeps_window || order.status_assumed)
-    };
+pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Markup {
     // A withdrawal does what canceling or returning does, so the page offers only one of them. Canceling wins
     // where there is no contract yet, or where a withdrawal would have to wait for staff.
     let is_final_sale = order.lines.iter().any(|line| !line.returnable && units_left(line) > 0);
-    let prefers_cancel = is_offered(&Step::Cancel) && (order.reservation || is_final_sale);
-    let withdraws =
-        may_withdraw(v, order) && !elsewhere::is_paid_externally(order) && !prefers_cancel;
+    let prefers_cancel = Step::Cancel.is_offered(order) && (order.reservation || is_final_sale);
+    let withdraws = order.allows(&OrderAction::Withdraw) && !prefers_cancel;
     let is_shown = |step: &Step| {
-        is_offered(step) && !(withdraws && matches!(step, Step::Cancel | Step::Return))
+        step.is_offered(order) && !(withdraws && matches!(step, Step::Cancel | Step::Return))
     };
-    Ok(html! {
+    html! {
         div.steps {
             @for step in Step::ALL.into_iter().filter(is_shown) {
                 (step.form(order, &html! { (hidden("ask", "true")) button.quiet { (step.label(v, order)) } }))
             }
             @if withdraws { (withdrawal::button(v, order)) }
         }
-        @if let Some(why) = &bound { p.hint data-code="not_cancelable" { (why) } }
-        @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) && !keeps_window {
+        @if let Some(why) = cancel_restriction(v, order) { p.hint data-code="not_cancelable" { (why) } }
+        @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) && !withdrawal::applies(v, order) {
             p.hint { (text!(v, "order-receive-hint", button = Step::Receive.label(v, order))) }
         }
-    })
+    }
 }
 
 /// Performs a buyer's action on an order, such as canceling it, or first asks for confirmation. The
@@ -178,6 +157,9 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
         }
     }
     let request = match step {
+        Step::Cancel if v.shop.offers(op::request_cancellation::OPERATION) => {
+            op::request_cancellation(id)
+        }
         Step::Cancel => op::cancel_order(id),
         Step::Receive => op::confirm_order(id),
         Step::Return => {
@@ -208,10 +190,29 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
 /// The page that says what a cancellation or a return leads to, and asks for confirmation.
 pub(in crate::store) async fn ask(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
     let order = load(v, id).await?;
-    if !step.needs_confirmation(&order) || cancel_restriction(v, &order).await?.is_some() {
+    if !step.needs_confirmation(&order) {
         return Ok(Page::Redirect(url::order(id)));
     }
-    Ok(question(v, &order, step, None))
+    let is_request = step == Step::Cancel && order.packed_at.is_some();
+    Ok(if is_request { request_question(v, &order) } else { question(v, &order, step, None) })
+}
+
+/// Renders the page that asks a buyer whether to request the cancellation of an order that is being packed.
+fn request_question(v: &Visit, order: &OrderBody) -> Page {
+    let title = text!(v, "confirm-cancel-title", id = order.name());
+    let content = html! {
+        (hidden("confirmed", "true"))
+        p { (text!(v, "confirm-cancel-packed")) }
+        button.big { (Step::Cancel.label(v, order)) }
+    };
+    let body = html! {
+        section.notice {
+            h1 { (title) }
+            (Step::Cancel.form(order, &content))
+            p { a href=(url::order(&order.id)) { (text!(v, "confirm-keep-order")) } }
+        }
+    };
+    Page::private(title, body)
 }
 
 fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>) -> Page {

@@ -157,8 +157,8 @@ pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Renders one withdrawal: when it was received, its items and the name that the buyer gave. A
-/// result is shown only if staff have decided on it, or it is still waiting for them.
+/// Renders one withdrawal: when it was received, its items and the name that the buyer gave. The
+/// decision of staff follows, or a note that it is still to come. A withdrawal that needed no decision has neither.
 fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Markup {
     let is_open = order.attention.contains(&OrderConcern::Withdrawal);
     html! {

@@ -1,0 +1,94 @@
+//! Asks staff again before the console records an amount or a date that is implausible for its order, or
+//! raises the order's total. The API accepts all of these.
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::words::OrderStatus;
+use firstcome_i18n::text;
+use maud::html;
+
+use super::confirmation::{CONFIRMED, is_confirmed};
+use super::field::{Field, Kind};
+use super::order_lookup::{load, path_of};
+use super::{action, conflict, titled};
+use crate::error::PageError;
+use crate::form;
+use crate::format::money;
+use crate::page::Page;
+use crate::visit::Visit;
+
+/// An amount above this many times the total is more than a double payment.
+const TOTALS_MAX: i64 = 2;
+/// An amount that fits this many times into what is due has probably lost a digit.
+const PARTS_MAX: i64 = 10;
+/// A day without a time begins up to this long before an event of the same day.
+const DAY_MS: i64 = 24 * 3_600_000;
+
+/// Submits the console form at `path`, which records money or a time for the order `id`. If a value is
+/// implausible and staff have not confirmed it, shows the question instead.
+pub(super) async fn submit(v: &Visit, id: &str, path: &str) -> Result<Page, PageError> {
+    if !is_confirmed(v) {
+        let order = load(v, id).await?;
+        let doubts: Vec<_> =
+            [about_amount(v, &order), about_time(v, &order)].into_iter().flatten().collect();
+        // A form that is out of date gets the page about the conflict first.
+        if !doubts.is_empty() && !conflict::is_stale(v, &order) {
+            return Ok(page(v, &order, &doubts));
+        }
+    }
+    action::submit(v, path).await
+}
+
+/// Returns the question about the form's `amount`, if it is far from what the order costs.
+fn about_amount(v: &Visit, order: &OrderBody) -> Option<String> {
+    let entered = Field("amount", Kind::Amount).entered(v, Some(&order.total.currency));
+    let amount = entered.ok()?.as_i64().filter(|it| *it > 0)?;
+    let due = order.payment.missing.as_ref().unwrap_or(&order.total).amount;
+    let is_too_much = amount > order.total.amount.saturating_mul(TOTALS_MAX);
+    let is_too_little =
+        order.status == OrderStatus::PaymentPending && amount.saturating_mul(PARTS_MAX) <= due;
+    let (amount, total) =
+        (money(v, &MoneyBody { amount, ..order.total.clone() }), money(v, &order.total));
+    (is_too_much || is_too_little)
+        .then(|| text!(v, "console-doubt-amount", amount = amount, total = total))
+}
+
+/// Returns the question about the form's date, if money is said to have come before the order was placed, or
+/// a parcel before it was shipped.
+fn about_time(v: &Visit, order: &OrderBody) -> Option<String> {
+    let is_before = |name, earliest: &str| {
+        let entered = Field(name, Kind::Time).entered(v, None).ok()?;
+        Some(rfc3339::parse(entered.as_str()?)?.plus(DAY_MS) < rfc3339::parse(earliest)?)
+    };
+    if is_before("received_at", &order.placed_at) == Some(true) {
+        return Some(text!(v, "console-doubt-before-order"));
+    }
+    is_before("delivered_at", order.shipped_at.as_ref()?)?
+        .then(|| text!(v, "console-doubt-before-shipment"))
+}
+
+/// Returns the question about the form's `country`, if its shipping fee raises the total of an unpaid order.
+pub(super) fn about_country(v: &Visit, order: &OrderBody) -> Option<String> {
+    let fee = v.shop.details.shipping_fee(v.form_value("country"), &order.subtotal)?;
+    let total = MoneyBody { amount: order.subtotal.amount.saturating_add(fee.amount), ..fee };
+    (order.status == OrderStatus::PaymentPending && total.amount > order.total.amount).then(|| {
+        text!(v, "console-doubt-total", old = money(v, &order.total), new = money(v, &total))
+    })
+}
+
+/// Renders the page that shows staff these doubts, and resubmits their form when they confirm it.
+pub(super) fn page(v: &Visit, order: &OrderBody, doubts: &[String]) -> Page {
+    let entered = v.form().iter().filter(|(name, _)| *name != "key");
+    let body = html! {
+        p.facts { a href=(path_of(order)) { code { (order.name()) } } }
+        @for doubt in doubts { p.waiting role="alert" { (doubt) } }
+        form.steps method="post" action=(v.path()) {
+            (form::key()) (form::hidden(CONFIRMED, "true"))
+            @for (name, value) in entered { (form::hidden(name, value)) }
+            button { (text!(v, "console-doubt-confirm")) }
+            a.button.quiet href=(path_of(order)) { (text!(v, "console-confirm-back")) }
+        }
+    };
+    titled(&text!(v, "console-doubt-title"), &body)
+}
