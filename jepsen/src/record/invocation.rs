@@ -214,6 +214,15 @@ pub fn order(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invoc
     }
 }
 
+/// A customer reserves units of a sale, as the storefront does. To the stock model it is any order.
+pub fn reserve(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invocation {
+    let body = json!({"lines": [{"sale_id": sale, "quantity": quantity}], "reserve": true});
+    Invocation {
+        request: Request::post("/v1/orders", &customer.token, key, body),
+        ..order(customer, key, sale, quantity)
+    }
+}
+
 /// A step in the life of an order, by its customer or by staff.
 fn step(
     f: &'static str,
@@ -229,6 +238,12 @@ fn step(
         value: json!({"order": order}),
         request: Request::post(path, token, key, json!({})),
     }
+}
+
+/// A customer commits to a reservation.
+pub fn commit(customer: &Customer, key: &str, sale: &str, order: &str) -> Invocation {
+    let path = format!("/v1/orders/{order}/commitments");
+    step("commit", path, &customer.token, key, sale, order)
 }
 
 /// Staff records the payment of an order.

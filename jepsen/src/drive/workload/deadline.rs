@@ -1,4 +1,4 @@
-//! `deadline`: settle and cancel within a second of the time at which a hold expires.
+//! `deadline`: commit, settle and cancel within a second of the time at which a reservation expires.
 //!
 //! A hold lasts at least a minute of log time, so this needs runs of more than a minute, or a
 //! nemesis that sets all clocks forward. One client reads log time; from that and the time since,
@@ -83,10 +83,10 @@ impl Deadline {
         if memory.holds.first().is_some_and(|hold| hold.act_ms <= log_ms) {
             let OwnedOrder { sale, order, customer } = memory.holds.remove(0).owned;
             let key = state.keys.next();
-            let invocation = if buyer.seed.below(2) == 0 {
-                invocation::settle(&state.config.staff, &key, &sale, &order)
-            } else {
-                invocation::cancel(&customer, &key, &sale, &order)
+            let invocation = match buyer.seed.below(5) {
+                0 => invocation::commit(&customer, &key, &sale, &order),
+                1 | 2 => invocation::settle(&state.config.staff, &key, &sale, &order),
+                _ => invocation::cancel(&customer, &key, &sale, &order),
             };
             buyer.customers.put_back(&mut buyer.seed, customer);
             return Some((invocation, Pending::End));
@@ -98,7 +98,7 @@ impl Deadline {
         let sale = state.sales.current()?.clone();
         let customer = buyer.customers.take(&mut buyer.seed)?;
         let quantity = buyer.seed.between(1, sale.limit);
-        let invocation = invocation::order(&customer, &state.keys.next(), &sale.id, quantity);
+        let invocation = invocation::reserve(&customer, &state.keys.next(), &sale.id, quantity);
         Some((invocation, Pending::Order { customer, sale }))
     }
 

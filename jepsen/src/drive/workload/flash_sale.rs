@@ -1,4 +1,4 @@
-//! `flash_sale`: order, then settle or cancel, on sales of 1 to 100 units; a new sale when one is
+//! `flash_sale`: order or reserve, then commit, settle or cancel, on sales of 1 to 100 units; a new sale when one is
 //! sold out; stock reads. No hold expires.
 //!
 //! A customer belongs to one client, so the order of its requests is known. When a response is
@@ -22,6 +22,7 @@ pub(super) struct FlashSale;
 #[derive(Clone, Debug)]
 pub(super) enum Pending {
     Order { customer: Customer, sale: Sale },
+    Commit,
     End(OwnedOrder),
     Stock,
 }
@@ -50,7 +51,9 @@ fn begin(state: &mut SaleState<FlashSale>, client: usize) -> Option<(Invocation,
             let old = if late { state.sales.any(&mut buyer.seed).cloned() } else { None };
             let sale = old.unwrap_or(current);
             let quantity = buyer.seed.between(1, sale.limit) + over;
-            let invocation = invocation::order(&customer, &state.keys.next(), &sale.id, quantity);
+            let place =
+                if buyer.seed.below(2) == 0 { invocation::order } else { invocation::reserve };
+            let invocation = place(&customer, &state.keys.next(), &sale.id, quantity);
             (invocation, Pending::Order { customer, sale })
         }
         45..65 => {
@@ -64,6 +67,12 @@ fn begin(state: &mut SaleState<FlashSale>, client: usize) -> Option<(Invocation,
             let key = state.keys.next();
             let invocation = invocation::cancel(&owned.customer, &key, &owned.sale, &owned.order);
             (invocation, Pending::End(owned))
+        }
+        80..88 => {
+            let Orders { unpaid, ended } = &buyer.memory;
+            let list = if buyer.seed.below(5) == 0 { ended } else { unpaid };
+            let OwnedOrder { sale, order, customer } = list.get(draw(&mut buyer.seed, list)?)?;
+            (invocation::commit(customer, &state.keys.next(), sale, order), Pending::Commit)
         }
         _ => (invocation::stock(staff, &current.id), Pending::Stock),
     };
@@ -111,7 +120,8 @@ impl SaleWorkload for FlashSale {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         match (pending, reply) {
             // The customer of a lost response is retired.
-            (Pending::Stock, _) | (Pending::Order { .. } | Pending::End(_), Reply::Unknown) => {}
+            (Pending::Stock | Pending::Commit, _)
+            | (Pending::Order { .. } | Pending::End(_), Reply::Unknown) => {}
             (Pending::End(owned), Reply::Never) => buyer.memory.unpaid.push(owned),
             (Pending::End(owned), _) => buyer.memory.ended.push(owned),
             (Pending::Order { customer, sale }, reply) => {

@@ -43,7 +43,7 @@ const FLOORS: &[Floors] = &[
     Floors {
         workload: "flash_sale",
         decided: BUSY,
-        kinds: &[("order", 10), ("settle", 10), ("cancel", 10), ("stock", 10)],
+        kinds: &[("order", 10), ("commit", 2), ("settle", 10), ("cancel", 10), ("stock", 10)],
         sold_out: 5,
         concurrency: 3,
     },

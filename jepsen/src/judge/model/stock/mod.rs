@@ -155,6 +155,9 @@ impl Model {
         match (call, status) {
             (_, Some(None)) => Some("not_found"),
             (Call::Look { .. }, _) | (Call::Orders, None) => None,
+            (Call::Commit { .. }, Some(Some(status))) => {
+                holds(status).is_none().then_some("order_not_payable")
+            }
             (Call::Settle { .. }, Some(Some(status))) => {
                 (status != Status::Pending).then_some("order_not_payable")
             }

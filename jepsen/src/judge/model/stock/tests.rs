@@ -71,6 +71,17 @@ fn canceled_and_expired_orders_give_their_units_back_once() {
 }
 
 #[test]
+fn a_commitment_moves_no_units_and_is_refused_once_they_are_released() {
+    let mut model = sale(2, 1);
+    order(&mut model, "a", 1, "o1");
+    let commit = Call::Commit { order: "o1".into() };
+    assert_eq!(done(&mut model, &commit), Answer::Status("payment_pending".into()));
+    assert_eq!(stands(&model, "s"), [2, 1, 1, 0, 0]);
+    model.expire("o1", Some("2026-01-03")).unwrap();
+    refused(&done(&mut model, &commit), "order_not_payable");
+}
+
+#[test]
 fn a_used_key_answers_as_the_first_time_and_changes_nothing() {
     let mut model = sale(2, 2);
     let call = Call::Order { customer: "a".into(), quantity: 1 };

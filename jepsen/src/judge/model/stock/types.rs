@@ -30,6 +30,11 @@ pub enum Call {
         /// How many.
         quantity: u64,
     },
+    /// The customer commits to a reservation. This changes neither its status nor any units.
+    Commit {
+        /// Which order.
+        order: String,
+    },
     /// Staff: the order was paid outside.
     Settle {
         /// Which order.
@@ -160,7 +165,8 @@ impl Call {
     /// The order it is about.
     pub fn order(&self) -> Option<&str> {
         match self {
-            Self::Settle { order }
+            Self::Commit { order }
+            | Self::Settle { order }
             | Self::Cancel { order }
             | Self::Ship { order }
             | Self::Deliver { order }
@@ -195,6 +201,7 @@ impl Call {
             Self::Product { .. } => "product",
             Self::Sale { .. } => "sale",
             Self::Order { .. } => "order",
+            Self::Commit { .. } => "commit",
             Self::Settle { .. } => "settle",
             Self::Cancel { .. } => "cancel",
             Self::Ship { .. } => "ship",
@@ -222,6 +229,7 @@ impl Call {
             "order" => {
                 Self::Order { customer: field(asked, "customer")?, quantity: field(asked, "qty")? }
             }
+            "commit" => Self::Commit { order: field(asked, "order")? },
             "settle" => Self::Settle { order: field(asked, "order")? },
             "cancel" => Self::Cancel { order: field(asked, "order")? },
             "ship" => Self::Ship { order: field(asked, "order")? },
@@ -264,7 +272,7 @@ impl Answer {
                 order: field(given, "order")?,
                 pay_by: given.get("pay_by").and_then(Value::as_str).map(str::to_owned),
             },
-            "settle" | "cancel" | "ship" | "deliver" | "return" | "receive" | "look" => {
+            "commit" | "settle" | "cancel" | "ship" | "deliver" | "return" | "receive" | "look" => {
                 Self::Status(field(given, "status")?)
             }
             "stock" | "adjust" | "allot" | "close" => {
