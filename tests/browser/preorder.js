@@ -88,7 +88,7 @@ async function staffShipAndRefundOneUnit({ staff, order }) {
 async function buyerSeesParcelAndRefund({ cluster, buyer, order }) {
   await until("the refund is confirmed", async () => (await cluster.api(`GET admin${order}`)).payment.refunded.amount === 89_000);
   await buyer.goto(order);
-  const texts = ["On its way", "CJ Logistics", "6890-1234-5678", "Haeundae-ro 264", "1 refunded", "₩89,000 was paid back", "One shade arrived cracked."];
+  const texts = ["On its way", "CJ Logistics", "6890-1234-5678", "Haeundae-ro 264", "1 no longer part of the order", "₩89,000 was paid back", "One shade arrived cracked."];
   for (const text of texts) await sees(buyer, text);
   assert.equal(await buyer.locator("form[action$='/address']").count(), 0, "a shipped order keeps its address");
   await record(buyer, "preorder-refunded");

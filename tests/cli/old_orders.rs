@@ -2,9 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::level_1_data::{Shop, text};
+use crate::level_1_data::Shop;
 use crate::level_4_data::LOOPBACK;
-use crate::orders::HOME;
 use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::process::{code, stderr, stdout};
@@ -37,23 +36,25 @@ fn goes_on(level: u64) {
     let names: Vec<_> = shop.facts["orders"].as_object().unwrap().keys().cloned().collect();
     let node = shop.start_with(&[LOOPBACK, "--set=mail.transport=none"]);
     // Not every fixture has a queued mail, so one more is queued under the rules of its release.
-    let shipped = names.iter().find(|name| {
+    // Release 0.1.0 sent no mails about orders, and buyers without an account get none.
+    let queues_a_mail = |name: &String| {
         let path = format!("/v1/admin/orders/{}/shipments", shop.id(name));
         let ship = Request::post(&path, r#"{"tracking_no": "OLD-LEVEL-1"}"#).by(&shop.admin);
         ship.send(&shop.address).unwrap().status < 300
-    });
-    let shipped = shop.id(shipped.expect("an order that can be shipped")).to_owned();
-    let queued = order_mails(&shop);
+            && order_mails(&shop).iter().any(|it| it["order_id"] == shop.id(name))
+    };
+    assert!(level == 1 || names.iter().any(queues_a_mail));
     shop.run("upgrade finalize");
     assert_eq!(terminate(node), 0);
 
     let (node, relay) = (shop.start_with(&[LOOPBACK]), Relay::start());
-    shop.run(&format!("connection set smtp --host 127.0.0.1 --port {} --tls none", relay.port));
+    shop.run(&format!(
+        "connection set smtp --host 127.0.0.1 --port {} --tls none --from shop@example.com",
+        relay.port
+    ));
     // Skips the backoff of the mails that have already been tried.
     shop.run("clock advance 10m");
     until("the old mails have left", || order_mails(&shop).is_empty().then_some(()));
-    // Release 0.1.0 sent no mails about orders.
-    assert_eq!(queued.iter().any(|it| it["order_id"] == shipped), level > 1);
     assert_eq!(relay.with("OLD-LEVEL-1").len(), usize::from(level > 1));
 
     let steps: usize = names.iter().map(|name| fulfil(&shop, name)).sum();
@@ -88,21 +89,11 @@ fn the_orders_and_mails_of_level_5_go_on() {
     goes_on(5);
 }
 
-/// The rules of level 5 let staff mark a free reservation as paid, and then correct that transfer.
 #[test]
 fn a_backup_with_an_inconsistent_order_is_intact_and_restores() {
-    let mut shop = Shop::unpack(5);
-    let node = shop.start_with(&[LOOPBACK]);
-    let id_of = |line: &str| {
-        let created: Value = serde_json::from_str(&shop.run(&format!("{line} --json"))).unwrap();
-        text(&created["id"]).to_owned()
-    };
-    let product = id_of("product create --name Sticker --price 0KRW --stock 1 --no-shipping");
-    let order = id_of(&format!("order create --product {product} --reserve --address {HOME}"));
-    shop.run(&format!("order settle {order}"));
-    shop.run(&format!("order reverse-transfer {order} --number 1 --amount 1000KRW"));
-    shop.run("backup save new.backup");
-    assert_eq!(terminate(node), 0);
+    let shop = Shop::unpack(5);
+    let backup = include_bytes!("../fixtures/level-5/inconsistent.backup");
+    std::fs::write(shop.here.path().join("new.backup"), backup).unwrap();
 
     let verified = shop.output("backup verify new.backup");
     let printed = stdout(&verified) + &stderr(&verified);

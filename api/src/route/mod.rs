@@ -209,7 +209,7 @@ mod tests {
                 .chain(["stock-adjustments", "allotments", "settlements", "extensions"])
                 .chain(["payments", "confirmations", "refunds", "exchanges"])
                 .chain(["/withdrawals", "withdrawal-decisions"])
-                .chain(["/transfers", "transfer-reversals", "waivers"])
+                .chain(["/transfers", "transfer-reversals", "waivers", "cancellation-requests"])
                 .any(|last| spec.operation.path.ends_with(last));
             let demanded = spec.key == KeyRule::Required;
             assert_eq!(

@@ -549,7 +549,7 @@ pub struct OrderAddress {
 /// The report of a delivery.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(example = json!({}))]
+#[schema(example = json!({ "delivered_at": null }))]
 pub struct DeliveryReport {
     /// When the order arrived; by default now. The periods for returning and withdrawing count from then.
     #[serde(default, skip_serializing_if = "Option::is_none")]

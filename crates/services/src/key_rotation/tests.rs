@@ -134,8 +134,11 @@ fn rewrap_job_resumes_after_leader_kill() {
     assert!(wrapped_by(&node, 1) > 0, "it was stopped in the middle");
     let rest = members.iter().map(|(_, node)| node);
     for node in rest.clone() {
-        until("the next leader has moved the others", || wrapped_by(node, 1) == 0);
-        assert_eq!(wrapped_by(node, 2), usize::from(ACCOUNTS));
+        // A follower that is far behind has no account under the old version either.
+        until("the next leader has moved the others", || {
+            wrapped_by(node, 2) == usize::from(ACCOUNTS)
+        });
+        assert_eq!(wrapped_by(node, 1), 0);
     }
 
     // The first line of the key file is not needed any more.

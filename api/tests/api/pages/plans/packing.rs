@@ -178,7 +178,7 @@ async fn the_page_of_a_blocked_buyer_cancels_their_unpaid_orders() {
     };
     let (unpaid, paid_since) = (order(&first).await, order(&second).await);
     let user = format!("/users/{}", unpaid["customer_id"].as_str().unwrap());
-    edit(&site, &format!("/v1/admin{user}"), json!({ "status": "blocked" })).await;
+    edit(&site, &format!("/v1/admin{user}"), json!({ "blocked": true })).await;
     let mut admin = staff(&site, Role::Admin);
     admin.open(&format!("/console{user}")).await;
     admin.shows("Cancel these 2 orders");

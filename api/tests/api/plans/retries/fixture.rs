@@ -89,7 +89,10 @@ impl Fixture {
                 ("/v1/orders", "/payments", json!({ "provider": "sandbox" }))
             }
             "reject_cancellation" => {
-                self.post("/v1/admin/order-packings", json!({ "order_ids": [order["id"]] })).await;
+                let packing = json!({ "order_ids": [order["id"]] });
+                let packed =
+                    self.shop.send("POST", "/v1/admin/order-packings", &self.token, &packing).await;
+                assert_eq!(packed.status, 204);
                 ("/v1/orders", "/cancellation-requests", json!({}))
             }
             "reinstate_order" => {
