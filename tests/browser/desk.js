@@ -40,6 +40,9 @@ async function setUp(cluster, buyer) {
 async function transfersAddUp({ buyer, staff, order }) {
   await staff.goto(`/console/orders?q=Order+${order.number}+thanks`);
   await submit(staff, "/transfers", { amount: "2.00", reference: "Statement 12, line 4" });
+  await sees(staff, "but the total of this order is");
+  await record(staff, "desk-odd-amount");
+  await submit(staff, "/transfers");
   await submit(staff, "/transfer-reversals", { number: "1", amount: "20.00" });
   await sees(staff, "Still to pay");
   await record(staff, "desk-part-paid");

@@ -61,7 +61,10 @@ async function nothingHappensFor60Days({ cluster, order }) {
     const { now } = await cluster.api("GET time");
     return Date.parse(now) - Date.parse(before.paid_at) >= 60 * DAY_SECONDS * 1000;
   });
-  assert.deepEqual(await cluster.api(`GET admin${order}`), before);
+  // The order is due now, so staff may pack it. Nothing else has changed.
+  const after = await cluster.api(`GET admin${order}`);
+  assert.deepEqual(after.actions.filter((it) => !before.actions.includes(it)), ["pack"]);
+  assert.deepEqual({ ...after, actions: before.actions }, before);
 }
 
 async function buyerCorrectsTheAddress({ buyer, order }) {

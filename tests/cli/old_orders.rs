@@ -16,14 +16,15 @@ const STEPS: [&str; 4] = ["settle", "pack", "ship", "deliver"];
 /// Returns the mails about orders that are in the outbox.
 fn order_mails(shop: &Shop) -> Vec<Value> {
     let outbox = shop.get("/v1/admin/effects?limit=100");
-    let mails = outbox["data"].as_array().unwrap().iter();
+    let mails = outbox["data"].as_array().expect("a list").iter();
     mails.filter(|it| it["kind"] == "mail" && it["order_id"].is_string()).cloned().collect()
 }
 
 /// Takes an order through each of the [`STEPS`] that its `actions` list. Returns how many those were.
 fn fulfil(shop: &Shop, name: &str) -> usize {
-    let is_listed =
-        |step: &&str| shop.order(name)["actions"].as_array().unwrap().contains(&json!(step));
+    let is_listed = |step: &&str| {
+        shop.order(name)["actions"].as_array().expect("a list").contains(&json!(step))
+    };
     let take = |step| {
         shop.run(&format!("order {step} {}", shop.id(name)));
         assert!(!is_listed(&step), "{name}: {step} can be repeated");
@@ -33,14 +34,14 @@ fn fulfil(shop: &Shop, name: &str) -> usize {
 
 fn goes_on(level: u64) {
     let mut shop = Shop::unpack(level);
-    let names: Vec<_> = shop.facts["orders"].as_object().unwrap().keys().cloned().collect();
+    let names: Vec<_> = shop.facts["orders"].as_object().expect("orders").keys().cloned().collect();
     let node = shop.start_with(&[LOOPBACK, "--set=mail.transport=none"]);
     // Not every fixture has a queued mail, so one more is queued under the rules of its release.
     // Release 0.1.0 sent no mails about orders, and buyers without an account get none.
     let queues_a_mail = |name: &String| {
         let path = format!("/v1/admin/orders/{}/shipments", shop.id(name));
-        let ship = Request::post(&path, r#"{"tracking_no": "OLD-LEVEL-1"}"#).by(&shop.admin);
-        ship.send(&shop.address).unwrap().status < 300
+        let request = Request::post(&path, r#"{"tracking_no": "OLD-LEVEL-1"}"#).by(&shop.admin);
+        request.send(&shop.address).expect("a response").status < 300
             && order_mails(&shop).iter().any(|it| it["order_id"] == shop.id(name))
     };
     assert!(level == 1 || names.iter().any(queues_a_mail));

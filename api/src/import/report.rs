@@ -44,10 +44,12 @@ pub(super) enum Note {
     NoPrice,
     NotOurs,
     NoParcel,
+    WasCanceled,
     UnreadColumn,
     SaleDates,
     PriceKept,
     StillDraft,
+    TaxIncluded,
 }
 
 impl Note {
@@ -84,10 +86,12 @@ impl Note {
             Self::NoPrice => "no_price",
             Self::NotOurs => "not_ours",
             Self::NoParcel => "no_parcel",
+            Self::WasCanceled => "was_canceled",
             Self::UnreadColumn => "unread_column",
             Self::SaleDates => "sale_dates",
             Self::PriceKept => "price_kept",
             Self::StillDraft => "still_draft",
+            Self::TaxIncluded => "tax_included",
         }
     }
 }

@@ -165,10 +165,14 @@ impl Check<'_> {
         self.report.read(line.number);
         let shipment = shipment(line.number, &order, ship)?;
         let status = order.status;
+        let has_slipped = status == Status::Canceled && order.extra.had_label;
+        if has_slipped {
+            self.report.note(line.number, Note::WasCanceled);
+        }
         let is_ready = status == Status::Paid
             || order.lacks_tracking_no()
             || (can_correct && status.is_sold())
-            || (status == Status::Canceled && order.extra.had_label);
+            || has_slipped;
         let detail = format!("cannot be shipped: its status is {}", status.as_str());
         self.fields.check(is_ready, &order_at, "wrong_status", &detail);
         Some(shipment)

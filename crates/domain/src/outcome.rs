@@ -295,7 +295,7 @@ pub enum Refusal {
         /// Whether customers may join a waitlist.
         waitlist: bool,
     },
-    /// Only unpaid and paid orders can be canceled.
+    /// The order is neither unpaid nor paid, or its buyer has no right to cancel it.
     NotCancelable {
         /// The order's status.
         status: Status,

@@ -71,7 +71,7 @@ async fn the_confirmation_has_the_terms_of_the_commitment_and_a_part_payment_rep
         shop.set_profile(
             json!({ "delivery_time": time, "pages": { "terms": time }, "withdrawal": true }),
         )
-        .await
+        .await;
     };
     let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
     promise("5 days").await;

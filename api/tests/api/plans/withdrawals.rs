@@ -264,3 +264,49 @@ async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_th
     is_invalid(&letter(shop.site.instant(-48 * HOUR_MS)).await, "/received_at", "before_the_order");
     has(&letter(shop.site.instant(0)).await.is(201), &json!({ "effect": "refunded" }));
 }
+
+#[tokio::test]
+async fn a_buyer_who_withdrew_hears_that_the_parcel_had_left_and_gets_its_number() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.buy(&[line_of(&lamp, 1)]).await;
+    pack(&shop, &order).await;
+    assert_eq!(ann.withdraw(&order).await.0, "with_staff");
+    decide(&shop, &order, json!({ "accept": true, "shipped": true })).await.is(201);
+    let Ok([shipped, to_return]) = <[Mail; 2]>::try_from(ann.mails().await) else {
+        panic!("expected two mails")
+    };
+    shipped.says(&["on its way"]);
+    to_return.says(&["return"]);
+    shop.act(ORDERS, &order, "/shipments", json!({ "tracking_no": "12345678" })).await.is(201);
+    ann.mail().await.says(&["12345678"]);
+}
+
+#[tokio::test]
+async fn a_buyer_who_withdraws_from_part_of_an_unpaid_order_is_told_that_all_of_it_ends() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.order(&[line_of(&lamp, 2)]).await;
+    let part = json!({ "name": "Ann", "lines": [line_of(&lamp, 1)] });
+    ann.mails().await;
+    ann.act(&order, "/withdrawals", part).await.is(201);
+    ann.mail().await.says(&["2 x Lamp", "covers all of it"]);
+}
+
+#[tokio::test]
+async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_made() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.buy(&[line_of(&lamp, 1)]).await;
+    pack(&shop, &order).await;
+    ann.act(&order, "/cancellations", json!({})).await.is(201);
+    let file = format!("order_id,tracking_no\n{},12345678\n", order["id"].as_str().unwrap());
+    let report = crate::imports::imported(&shop.site, "shipments", &file).await;
+    has(&report, &json!({ "notes": [{ "code": "was_canceled" }] }));
+}
+
+/// Marks `order` as being packed.
+async fn pack(shop: &Shop, order: &Value) {
+    let request = shop.site.post("/v1/admin/order-packings").token(&shop.site.admin());
+    request.json(&json!({ "order_ids": [order["id"]] })).send().await.is(204);
+}

@@ -393,7 +393,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::RejectCancellation { id, reason } => {
             op::reject_cancellation(id.as_str(), &CancellationRejection { reason }).call
         }
-        Verb::Pack { ids } => op::pack_orders(&NewPacking { order_ids: ids }).call,
+        Verb::Pack { ids } => {
+            let request = op::pack_orders(&NewPacking { order_ids: ids.clone() });
+            let exit = show(&client, request.call, format, object).await?;
+            warn_of_unpacked(&client, &ids).await?;
+            return Ok(exit);
+        }
         Verb::Unpack { id } => op::unpack_order(id.as_str()).call,
         Verb::Awaited => {
             return show(&client, op::list_awaited_transfers(), format, transfer::awaited).await;
@@ -471,6 +476,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
     };
     show(&client, call, format, object).await
+}
+
+/// Prints a warning for each of these orders that is not marked as being packed.
+async fn warn_of_unpacked(client: &Client, ids: &[String]) -> anyhow::Result<()> {
+    for id in ids {
+        if client.get(op::get_any_order(id.as_str())).await?.packed_at.is_none() {
+            crate::output::note(&format!(
+                "warning: {id} was skipped, so do not pack it: it is not paid, has no parcel, is \
+                 not due yet or waits for a decision"
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Builds the request that extends an order's payment deadline, by `add` seconds or to `pay_by`.

@@ -1,8 +1,8 @@
 //! Keeps the mails about an order true, however late they are sent. From level 6 on.
 //!
 //! Each such mail gets a copy of the order as its decision left it, and waits until the earlier mails
-//! about that order have left or failed. Both follow from the rows that a decision has written, so no
-//! rule can forget them.
+//! about that order have left or failed. An order and the orders that reinstate it share one sequence.
+//! Both follow from the rows that a decision has written, so no rule can forget them.
 //!
 //! The notices of a mailing are composed from the current order. They need no copy, and no other mail
 //! waits for them, because the mailing's pace may delay them for a long time.
@@ -33,7 +33,13 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
     let gone: Vec<_> =
         draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
-    if (changed.is_empty() && gone.is_empty()) || !draft.has(Feature::MailFacts) {
+    // An archived order drops out of its sequence, in which other mails may be waiting.
+    let archived = draft.deleted::<Order>();
+    let neighbors = archived.flat_map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
+    let neighbors: Vec<_> = neighbors.flatten().collect();
+    if (changed.is_empty() && gone.is_empty() && neighbors.is_empty())
+        || !draft.has(Feature::MailFacts)
+    {
         return;
     }
     for (id, _) in &gone {
@@ -49,10 +55,27 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         }
     }
     let orders = changed.iter().filter_map(|(_, it)| it.order()).chain(gone.iter().map(|it| it.1));
-    for order in orders.collect::<BTreeSet<_>>() {
-        let new = changed.iter().filter(|(is_new, it)| *is_new && it.order() == Some(order));
-        sequence(draft, order, new.map(|(_, it)| it.id).collect());
+    let chains: BTreeSet<_> = orders.chain(neighbors).map(|it| chain_of(draft, it)).collect();
+    for chain in chains {
+        let new = changed.iter().filter(|(is_new, it)| {
+            *is_new && it.order().is_some_and(|order| chain.contains(&order))
+        });
+        sequence(draft, &chain, new.map(|(_, it)| it.id).collect());
     }
+}
+
+/// Returns an order together with the orders that it reinstates and that have reinstated it.
+fn chain_of(draft: &mut Draft<'_>, order: OrderId) -> BTreeSet<OrderId> {
+    let (mut chain, mut unread) = (BTreeSet::from([order]), vec![order]);
+    while let Some(id) = unread.pop() {
+        let links = draft.get::<Order>(id).map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
+        for linked in links.into_iter().flatten().flatten() {
+            if draft.get::<Order>(linked).is_some() && chain.insert(linked) {
+                unread.push(linked);
+            }
+        }
+    }
+    chain
 }
 
 /// Stores a copy of the order that a new mail is about. The copy leaves out what no mail shows, and
@@ -68,12 +91,16 @@ fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
     draft.put(MailedOrder { mail: mail.id, order, is_resent: false });
 }
 
-/// Lets the first unsent mail about an order go, and puts the `new` mails behind the earlier ones. A
+/// Lets the first unsent mail about `orders` go, and puts the `new` mails behind the earlier ones. A
 /// mail that was let go is never held again, since the worker may be sending it.
-fn sequence(draft: &mut Draft<'_>, order: OrderId, new: BTreeSet<EffectId>) {
-    let first = (order, REVISIONS.0, EffectId::new(0));
-    let last = (order, REVISIONS.1, EffectId::new(u128::MAX));
-    let stored = draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX);
+fn sequence(draft: &mut Draft<'_>, orders: &BTreeSet<OrderId>, new: BTreeSet<EffectId>) {
+    let mails_of = |order: &OrderId| {
+        let first = (*order, REVISIONS.0, EffectId::new(0));
+        let last = (*order, REVISIONS.1, EffectId::new(u128::MAX));
+        draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX)
+    };
+    let mut stored: Vec<_> = orders.iter().flat_map(mails_of).collect();
+    stored.sort_unstable_by_key(|(_, revision, id)| (*revision, *id));
     let mut is_behind = false;
     for (id, is_new) in
         stored.into_iter().map(|key| (key.2, false)).chain(new.into_iter().map(|id| (id, true)))

@@ -174,6 +174,12 @@ fn correct_shipment(
         if order.needs_shipping() {
             notify_of_change(draft, &order, OrderNotice::TrackingChanged);
         }
+    } else if order.stage().status == Status::Shipping
+        && order.needs_shipping()
+        && draft.has(Feature::MailFacts)
+    {
+        // The buyer has asked to return a parcel that is still on its way.
+        notify_of_change(draft, &order, OrderNotice::TrackingChanged);
     }
     Ok(done(amend(draft, order, OrderEvent::TrackingChanged { tracking_no, carrier })))
 }

@@ -11,7 +11,7 @@ use firstcome_domain::invariant::{self, Rule};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::label::packed_at;
 use firstcome_domain::order::actions::{OrderAction, Reader, possible};
-use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order::{Line, Order, Status};
 use firstcome_domain::sale::variant;
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::{Outcome, Revision, Stamp, View as _};
@@ -23,6 +23,7 @@ use crate::explained::assert_explained;
 
 const STEPS: usize = 200;
 
+#[expect(clippy::disallowed_methods, reason = "it chooses the seeds, and decides nothing")]
 fn seeds() -> Range<u64> {
     let given = std::env::var("ORDER_HISTORIES").unwrap_or_else(|_| "0..40".to_owned());
     let (first, end) = given.split_once("..").unwrap();
@@ -153,7 +154,7 @@ impl Seen {
             }
             Outcome::Done(_) if is_listed => drop(self.listed.insert(kind)),
             Outcome::Done(_) => {
-                assert!(!is_changed, "{kind:?} is not listed, but was done {context}")
+                assert!(!is_changed, "{kind:?} is not listed, but was done {context}");
             }
             Outcome::Refused(_) => {}
         }
@@ -163,7 +164,7 @@ impl Seen {
                 (
                     it.status,
                     it.payment.owed(),
-                    it.lines.iter().map(|it| it.units_left()).collect::<Vec<_>>(),
+                    it.lines.iter().map(Line::units_left).collect::<Vec<_>>(),
                 )
             };
             assert_eq!(kept(&before), kept(&after), "a packed order lost something {context}");

@@ -6,6 +6,7 @@ use firstcome_domain::command::*;
 use firstcome_domain::draw::report::PlaceStatus;
 use firstcome_domain::draw::report::row::DrawPlace;
 use firstcome_domain::extension::row::ExtensionLength;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::settings::row::{Settings, SettingsExtra};
@@ -98,9 +99,7 @@ fn an_outage_moves_both_deadlines() {
 }
 
 fn join_for_short_hold(shop: &mut Shop, id: u128) {
-    let Action::WaitlistJoin(entry) = enter(id, S, 1, Default::default()) else {
-        panic!("an entry")
-    };
+    let Action::WaitlistJoin(entry) = enter(id, S, 1, Pass::default()) else { panic!("an entry") };
     shop.done(customer(id), Action::WaitlistReserve(Reserve::new(entry, true)));
 }
 

@@ -65,6 +65,7 @@ mail-order-free = Thank you for your order { $order }! There is nothing to pay.
 mail-order-won-free = You won the draw at { $shop }! Your order is { $order }, and there is nothing to pay.
 mail-order-replaces = It replaces order { $expired }, which had ended.
 mail-order-placed = Ordered on { $time }:
+mail-order-until-shipped-binding = We will write again when it is on its way. Until we pack it, you can change the address.
 mail-order-until-shipped = We will write again when it is on its way. Until we pack it, you can change the address or cancel the order.
 # $span is one of mail-days, mail-hours, mail-minutes and mail-seconds.
 mail-order-return-window = You have the right to return your order within { $span } of delivery.
@@ -168,7 +169,7 @@ order-all-waits = Everything is sent in one parcel, so it all waits for the pre-
 mail-order-balance-subject = Order { $order } at { $shop } is not fully paid yet
 mail-order-address-subject = We still need your address for order { $order } at { $shop }
 mail-order-received-so-far = So far, we have received { $amount } for order { $order }.
-mail-order-carried-over = So far, we have received { $amount } from you. Instead of paying it back, we are counting it towards your new order.
+mail-order-carried-over = We have received { $amount } from you for your earlier order. Instead of paying it back, we are counting it towards your new order.
 mail-order-still-missing = { $amount } is still missing.
 mail-order-rest-by = Please pay the rest by { $time }.
 mail-order-correction-subject = A correction to order { $order } at { $shop }

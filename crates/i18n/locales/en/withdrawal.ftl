@@ -16,6 +16,7 @@ withdrawal-accepted = The shop has confirmed it.
 withdrawal-rejected = In the shop’s view, the right of withdrawal does not apply here.
 mail-withdrawal-subject = We have received your withdrawal from order { $order } at { $shop }
 mail-withdrawal-received = We received this statement on { $time }:
+mail-withdrawal-whole = The order was not paid yet, so the withdrawal covers all of it. If you want some of its items, please order them again.
 mail-withdrawal-statement = I, { $name }, withdraw from the contract for these items of order { $order }.
 mail-withdrawal-rejected-subject = About your withdrawal from order { $order } at { $shop }
 mail-withdrawal-rejected = In our view, the right of withdrawal does not apply to order { $order }, so the order stands.

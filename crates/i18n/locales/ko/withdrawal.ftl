@@ -16,6 +16,7 @@ withdrawal-accepted = 판매자가 철회를 확인했습니다.
 withdrawal-rejected = 판매자는 이 경우 청약 철회권이 적용되지 않는다고 판단했습니다.
 mail-withdrawal-subject = { $shop } 청약 철회가 접수되었습니다 (주문 { $order })
 mail-withdrawal-received = { $time }에 다음 내용이 접수되었습니다.
+mail-withdrawal-whole = 아직 결제되지 않은 주문이므로 청약 철회는 주문 전체에 적용됩니다. 일부 상품을 원하시면 다시 주문해 주세요.
 mail-withdrawal-statement = 본인 { $name }은(는) 주문 { $order }의 다음 상품에 대한 청약을 철회합니다.
 mail-withdrawal-rejected-subject = { $shop } 청약 철회 관련 안내 (주문 { $order })
 mail-withdrawal-rejected = 주문 { $order }에는 청약 철회권이 적용되지 않는 것으로 판단되어 주문이 유지됩니다.

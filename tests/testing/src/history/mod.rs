@@ -7,6 +7,11 @@
 //! - `buyers`, `staff`, `node`: what each of them does
 //! - `coverage`: which commands a history issues, and which it leaves out
 
+#![cfg_attr(
+    not(test),
+    expect(clippy::wildcard_imports, reason = "the generators use most of the commands")
+)]
+
 mod buyers;
 pub mod coverage;
 mod node;

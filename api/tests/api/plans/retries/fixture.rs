@@ -189,7 +189,7 @@ impl Fixture {
             }
             "commit_order" => body = json!({}),
             "set_order_address" | "set_any_order_address" | "redirect_order" => {
-                body = json!({ "address": address() })
+                body = json!({ "address": address() });
             }
             "order_wishlist" | "remove_wishlist_item" => {
                 let item = path(&self.lamp, "/v1/me/wishlist", "");

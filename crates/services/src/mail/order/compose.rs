@@ -41,6 +41,9 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Changed(OrderNotice::ReturnRequested(at)) => return_requested(w, order, at),
         Topic::Changed(OrderNotice::Exchanged) => {
             new_items(w, order, "mail-order-exchanged")?;
+            if order.is_unshipped() {
+                w.earlier_label();
+            }
             "mail-order-exchanged-subject"
         }
         Topic::Changed(OrderNotice::UnitsRemoved) => {
@@ -332,7 +335,11 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
         if let Some(time) = &facts.agreed.delivery_time {
             w.say_with("delivery-time", "time", time);
         }
-        w.say("mail-order-until-shipped");
+        w.say(if order.has_right_to_cancel(order.row.updated.now) {
+            "mail-order-until-shipped"
+        } else {
+            "mail-order-until-shipped-binding"
+        });
     }
     let is_final = |line: &Line| line.extra.is_final_sale;
     if order.lines.iter().all(is_final) {
@@ -381,13 +388,13 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let stage = order.stage();
     let is_news = order.needs_shipping() && stage.status == Status::Delivered;
     let return_by = stage.due_at.filter(|_| is_news)?;
-    let subject = if order.delivery() != Delivery::Arrived(Evidence::Reported) {
+    let subject = if order.delivery() == Delivery::Arrived(Evidence::Reported) {
+        w.say("mail-order-delivered");
+        "mail-order-delivered-subject"
+    } else {
         w.say("mail-order-delivered-assumed");
         w.tracking();
         "mail-order-delivered-assumed-subject"
-    } else {
-        w.say("mail-order-delivered");
-        "mail-order-delivered-subject"
     };
     w.items("mail-order-items", in_parcel);
     // The report of a delivery can come after the period for returning it has ended.
@@ -447,6 +454,12 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 /// Writes the mail about a canceled order and its refund.
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
+    if order.is_uncommitted() {
+        w.say("mail-order-reservation-canceled");
+        w.items("mail-order-items", |line| line.quantity);
+        refunds::write_final(w, order);
+        return "mail-order-reservation-canceled-subject";
+    }
     let is_own = order.reason == Some(EndReason::ByCustomer);
     if order.is_canceled_after_reversal() {
         w.say("mail-order-transfer-reversed");

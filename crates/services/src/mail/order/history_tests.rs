@@ -76,10 +76,14 @@ impl Run {
         if let Some(((text, then), (id, topic))) = self.compose(mail).zip(topic_of(mail)) {
             assert_eq!(Some(&text), self.at_once[&mail.id].as_ref(), "seed {seed}");
             self.late += usize::from(self.history.memory.get::<Order>(id).unwrap().row != then.row);
-            if let Some((earlier, ..)) = self.last.insert(id, (mail.clone(), topic, then)) {
-                let position = |it: &Effect| (it.row.created.revision, it.id);
-                assert!(position(&earlier) < position(mail), "seed {seed}: {text} came too late");
+            let position = |it: &Effect| (it.row.created.revision, it.id);
+            let order = |id| self.history.memory.get::<Order>(id).unwrap();
+            let replaced = std::iter::successors(Some(id), |it| order(*it).extra.reinstates);
+            let replacing = std::iter::successors(Some(id), |it| order(*it).extra.reinstated_as);
+            for (earlier, ..) in replaced.chain(replacing).filter_map(|it| self.last.get(&it)) {
+                assert!(position(earlier) < position(mail), "seed {seed}: {text} came too late");
             }
+            self.last.insert(id, (mail.clone(), topic, then));
         }
         self.report(mail, Attempt::Done);
     }

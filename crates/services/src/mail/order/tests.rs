@@ -312,6 +312,9 @@ fn the_confirmation_promises_only_what_holds_for_this_order() {
         facts.return_window_ms = seconds * 1_000;
         facts.says(paid, &[&format!("within {span} of delivery.")], &["returnable"]);
     }
+    facts.says(paid, &["cancel the order"], &[]);
+    facts.order.lines[0].extra.cancel_until = Some(facts.order.row.updated.now);
+    facts.says(paid, &["change the address"], &["cancel the order"]);
     for line in &mut facts.order.lines {
         (line.extra.is_final_sale, line.extra.no_shipping) = (true, true);
     }

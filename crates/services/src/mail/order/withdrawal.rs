@@ -15,6 +15,9 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
     w.items("mail-order-items", |line| units_in(statement, line));
     match statement.effect {
         WithdrawalEffect::Canceled => {
+            if statement.units.iter().map(|it| u64::from(it.1)).sum::<u64>() > 1 {
+                w.say("mail-withdrawal-whole");
+            }
             w.say("mail-order-canceled-by-customer");
             refunds::write_final(w, order);
         }

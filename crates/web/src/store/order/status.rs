@@ -141,12 +141,14 @@ const fn may_have_transferred(order: &OrderBody) -> bool {
         && order.reinstated_as.is_none()
 }
 
-/// Renders what has become of the buyer's request to cancel, unless it was granted.
+/// Renders what has become of the buyer's request to cancel, unless the order was canceled.
 fn cancellation_request(v: &Visit, order: &OrderBody) -> Markup {
-    let Some(request) = &order.cancellation_request else { return html! {} };
+    let request = order.cancellation_request.as_ref();
+    let Some(request) = request.filter(|_| order.status != OrderStatus::Canceled) else {
+        return html! {};
+    };
     html! { @match &request.decision {
         None => p.waiting { (text!(v, "order-cancellation-requested")) },
-        Some(it) if it.accepted => {},
         Some(it) => p.refused { @match &it.reason {
             Some(reason) => { (text!(v, "order-cancellation-rejected")) " " q { (reason) } },
             None => (text!(v, "order-cancellation-too-late")),
