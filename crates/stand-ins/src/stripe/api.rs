@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::objects::{client_secret, page, sibling};
 use super::{
-    CLIENT_KEY, Intent, Listed, ROLLED_KEY, SECRET_KEY, Stripe, VERSION, WEBHOOK_SECRET, intent_of,
-    params, signature,
+    CLIENT_KEY, FOREIGN_CLIENT_KEY, Intent, Listed, ROLLED_KEY, SECRET_KEY, Stripe, VERSION,
+    WEBHOOK_SECRET, intent_of, params, signature,
 };
 use crate::books::{Books, CaptureFault, Error, Operation, Outcome};
 use crate::request::{Request, Response};
@@ -22,12 +22,14 @@ const MINIMUMS: [(&str, i64); 5] =
 const AMOUNT_MAX: i64 = 999_999_999_999;
 /// The prefixes of the event types that the manual tells sellers to subscribe to.
 const SUBSCRIBED: [&str; 4] = ["payment_intent.", "charge.refunded", "refund.", "charge.dispute."];
+/// The only endpoint here that a publishable key may call.
+const RETRIEVE: &str = "GET /v1/payment_intents/{id}";
 /// Each endpoint with the parameters that this stand-in knows, besides `expand`. Stripe has more.
 const ENDPOINTS: [(&str, &str); 12] = [
     (
         "POST /v1/payment_intents",
         "amount currency capture_method metadata description receipt_email payment_method_types
-        allowed_payment_method_types automatic_payment_methods statement_descriptor_suffix",
+        allowed_payment_method_types automatic_payment_methods shipping statement_descriptor_suffix",
     ),
     ("POST /v1/payment_intents/{id}/capture", "amount_to_capture metadata"),
     ("POST /v1/payment_intents/{id}/cancel", "cancellation_reason"),
@@ -36,7 +38,7 @@ const ENDPOINTS: [(&str, &str); 12] = [
     ("GET /v1/charges", "created limit starting_after payment_intent"),
     ("GET /v1/refunds", "created limit starting_after payment_intent charge"),
     ("GET /v1/disputes", "created limit starting_after payment_intent charge"),
-    ("GET /v1/payment_intents/{id}", ""),
+    (RETRIEVE, "client_secret"),
     ("GET /v1/charges/{id}", ""),
     ("GET /v1/refunds/{id}", ""),
     ("GET /v1/disputes/{id}", ""),
@@ -51,6 +53,14 @@ fn invalid(status: u16, code: Option<&str>, param: Option<&str>) -> Response {
         }
     }
     (status, json!({ "error": error }))
+}
+
+/// An error that has no code, so that only its message explains it.
+fn explained(status: u16, message: &str) -> Response {
+    let (status, mut body) = invalid(status, None, None);
+    body["error"]["message"] = message.into();
+    body["error"]["request_log_url"] = "https://dashboard.stripe.com/test/logs/req_1".into();
+    (status, body)
 }
 
 fn missing() -> Response {
@@ -113,8 +123,20 @@ impl Books for Stripe {
 
     fn validate(&self, request: &Request) -> Result<(), Response> {
         let key = request.header("authorization").and_then(|it| it.strip_prefix("Bearer "));
-        if !matches!(key, Some(SECRET_KEY | ROLLED_KEY)) {
-            return Err(invalid(401, None, None));
+        let has_secret = || {
+            let secret = request.segments().get(1).map(|id| client_secret(id));
+            params::of(request)["client_secret"].as_str() == secret.as_deref()
+        };
+        match key {
+            Some(SECRET_KEY | ROLLED_KEY) => {}
+            Some(CLIENT_KEY) if request.matches(RETRIEVE) && has_secret() => {}
+            Some(FOREIGN_CLIENT_KEY) if request.matches(RETRIEVE) => return Err(missing()),
+            _ => {
+                return Err(explained(
+                    401,
+                    &format!("Invalid API Key provided: {}", key.unwrap_or_default()),
+                ));
+            }
         }
         let version = request.header("stripe-version").unwrap_or(self.default_version);
         let key = request.header("idempotency-key").unwrap_or_default();
@@ -122,8 +144,11 @@ impl Books for Stripe {
             return Err(invalid(400, None, None));
         }
         let (_, known) = find_endpoint(request).ok_or_else(|| invalid(404, None, None))?;
-        if self.forbidden.contains(&request.segments()[0]) {
-            return Err(invalid(403, None, None));
+        let resource = request.segments()[0];
+        if self.forbidden.contains(&resource)
+            || (request.method == Method::POST && self.read_only.contains(&resource))
+        {
+            return Err(explained(403, "The provided key does not have the required permissions."));
         }
         let params = params::of(request);
         for (name, value) in params.as_object().into_iter().flatten() {
@@ -150,6 +175,9 @@ impl Books for Stripe {
                 ("limit", _) if value.as_i64() > Some(100) => return refuse(None),
                 ("receipt_email", Value::String(text)) if !is_email(text) => {
                     return refuse(Some("email_invalid"));
+                }
+                ("shipping", _) if !value["name"].is_string() || !value["address"].is_object() => {
+                    return refuse(Some("parameter_missing"));
                 }
                 ("description", Value::String(text)) if text.chars().count() > 1000 => {
                     return refuse(None);
@@ -242,6 +270,9 @@ impl Books for Stripe {
 
 impl Stripe {
     fn create(&mut self, params: &Value) -> Result<Value, Response> {
+        if self.is_inactive {
+            return Err(explained(400, "Your account cannot currently make live charges."));
+        }
         let absent = |name| invalid(400, Some("parameter_missing"), Some(name));
         let amount = params["amount"].as_i64().ok_or_else(|| absent("amount"))?;
         let currency = params["currency"].as_str().ok_or_else(|| absent("currency"))?;

@@ -1,7 +1,7 @@
 //! A Stripe account: its objects, and what buyers, banks and the dashboard do to them.
 //!
-//! It takes cards with manual capture: the shop creates a `PaymentIntent`, the buyer's bank sets
-//! the money aside, and the shop captures it.
+//! It takes payments with manual capture: the shop creates a `PaymentIntent`, the buyer's bank or
+//! wallet sets the money aside, and the shop captures it.
 //!
 //! Sources: Stripe's guides to idempotency, rate limits and refunds, and the types and changelog of
 //! npm `stripe` 23.4.0. `api/tests/tools/stripe_types.rs` checks this stand-in against those types.
@@ -22,6 +22,8 @@ use self::objects::sibling;
 pub const SECRET_KEY: &str = "sk_test_1";
 /// The publishable key, which browsers use.
 pub const CLIENT_KEY: &str = "pk_test_1";
+/// The publishable key of another account, which sees none of this account's payments.
+pub const FOREIGN_CLIENT_KEY: &str = "pk_test_other";
 /// What webhooks are signed with.
 pub const WEBHOOK_SECRET: &str = "whsec_1";
 /// A second key of the same account. While a key is rolled, both work.
@@ -98,6 +100,14 @@ pub struct Stripe {
     pub case_type: &'static str,
     /// The resources that the key has no permission for, such as `refunds`.
     pub forbidden: Vec<&'static str>,
+    /// The resources that the key may read, but not write.
+    pub read_only: Vec<&'static str>,
+    /// The account is not activated, so it can create no payment.
+    pub is_inactive: bool,
+    /// The payment methods that are turned on in the dashboard.
+    pub methods: Vec<&'static str>,
+    /// The reason that banks give for a decline.
+    pub decline_code: &'static str,
     /// The version of requests without `Stripe-Version`.
     pub default_version: &'static str,
     now: i64,
@@ -117,6 +127,10 @@ impl Default for Stripe {
             lacks_balance: false,
             case_type: "chargeback",
             forbidden: Vec::new(),
+            read_only: Vec::new(),
+            is_inactive: false,
+            methods: vec!["card", "ideal", "klarna", "paypal", "sepa_debit"],
+            decline_code: "insufficient_funds",
             default_version: VERSION,
             now: 0,
         }
@@ -136,12 +150,20 @@ pub fn signature(seconds: i64, body: &str, secret: &str) -> String {
 }
 
 impl Stripe {
+    /// Simulates a buyer who presses "Pay" and is sent to their bank or wallet: moves the intent to
+    /// `requires_action`, and publishes the event. Panics if the intent is unknown.
+    pub fn redirect(&mut self, id: &str) {
+        let intent = self.intents.get_mut(id).expect("a known intent");
+        (intent.status, intent.is_declined) = ("requires_action", false);
+        self.publish("payment_intent.requires_action", &self.intent_json(id));
+    }
+
     /// Simulates the bank's authorization: moves the intent to `requires_capture`, creates its
     /// charge and publishes the events. Returns `false` and does nothing unless it awaited a
-    /// payment method. Panics if the intent is unknown or would be captured automatically.
+    /// payment method or the buyer's action. Panics if the intent is unknown or would be captured automatically.
     pub fn authorize(&mut self, id: &str) -> bool {
         let intent = self.intents.get_mut(id).expect("a known intent");
-        if intent.status != "requires_payment_method" {
+        if !matches!(intent.status, "requires_payment_method" | "requires_action") {
             return false;
         }
         assert_eq!(intent.params["capture_method"], "manual", "else the money is taken here");
@@ -156,7 +178,11 @@ impl Stripe {
     /// Marks an intent as declined, as when the bank refuses the card in Stripe's form, and
     /// publishes the event. Panics if the intent is unknown.
     pub fn decline(&mut self, id: &str) {
-        self.intents.get_mut(id).expect("a known intent").is_declined = true;
+        let intent = self.intents.get_mut(id).expect("a known intent");
+        intent.is_declined = true;
+        if intent.status == "requires_action" {
+            intent.status = "requires_payment_method";
+        }
         self.publish("payment_intent.payment_failed", &self.intent_json(id));
     }
 

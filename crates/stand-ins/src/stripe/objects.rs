@@ -4,6 +4,16 @@ use serde_json::{Value, json};
 
 use super::Stripe;
 
+/// Some of the payment methods that support manual capture.
+const HOLD_MONEY: [&str; 5] = ["card", "kakao_pay", "klarna", "link", "paypal"];
+
+/// Returns the `shipping` of an intent, in which a part of the address that was not sent is `null`.
+fn shipping(sent: &Value) -> Value {
+    let parts = ["city", "country", "line1", "line2", "postal_code", "state"];
+    let address: Value = parts.into_iter().map(|it| (it, sent["address"][it].clone())).collect();
+    json!({ "name": sent["name"], "address": address })
+}
+
 /// Adds fields that are `null`.
 fn with_nulls(mut object: Value, names: &str) -> Value {
     for name in names.split_whitespace() {
@@ -44,9 +54,14 @@ impl Stripe {
         let intent = &self.intents[id];
         let params = &intent.params;
         let error = json!({
-            "type": "card_error", "code": "card_declined", "decline_code": "insufficient_funds",
-            "message": "Your card has insufficient funds.",
+            "type": "card_error", "code": "card_declined", "decline_code": self.decline_code,
+            "message": "Your card was declined.",
         });
+        // Stripe hides the methods that do not fit an intent, such as those that cannot hold money.
+        let fits = |it: &&&str| params["capture_method"] != "manual" || HOLD_MONEY.contains(it);
+        let methods = params.get("allowed_payment_method_types").cloned();
+        let methods =
+            methods.unwrap_or_else(|| self.methods.iter().filter(fits).copied().collect());
         let object = json!({
             "id": id, "object": "payment_intent", "status": intent.status,
             "amount": intent.amount, "amount_received": intent.received,
@@ -57,17 +72,18 @@ impl Stripe {
             "description": params["description"], "receipt_email": params["receipt_email"],
             "metadata": params.get("metadata").unwrap_or(&json!({})),
             "allowed_payment_method_types": params["allowed_payment_method_types"],
-            "payment_method_types": ["card"],
+            "automatic_payment_methods": params["automatic_payment_methods"],
+            "payment_method_types": methods, "shipping": intent.params.get("shipping").map(shipping),
             "latest_charge": intent.has_charge.then(|| sibling("ch", id)),
             "last_payment_error": intent.is_declined.then_some(error),
         });
         with_nulls(
             object,
-            "application application_fee_amount automatic_payment_methods canceled_at
+            "application application_fee_amount canceled_at
             cancellation_reason customer customer_account excluded_payment_method_types
             managed_payments next_action on_behalf_of payment_method
             payment_method_configuration_details payment_method_options payment_record processing
-            review setup_future_usage shipping source statement_descriptor
+            review setup_future_usage source statement_descriptor
             statement_descriptor_suffix transfer_group",
         )
     }

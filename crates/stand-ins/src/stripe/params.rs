@@ -6,7 +6,7 @@ use crate::request::Request;
 
 /// Parses the parameters in the query and in the body into nested JSON. Of two that conflict, the
 /// later one counts, but array items are appended whatever their index. Numbers and booleans get
-/// their JSON types, except in `metadata` and `description`.
+/// their JSON types, except in `metadata`, `description` and `shipping`.
 pub fn of(request: &Request) -> Value {
     let mut params = json!({});
     let texts = [&request.query, &request.body];
@@ -27,7 +27,7 @@ pub fn of(request: &Request) -> Value {
                 &mut at[part]
             };
         }
-        let is_text = name.starts_with("metadata") || name == "description";
+        let is_text = ["metadata", "description", "shipping"].iter().any(|it| name.starts_with(it));
         *at = match serde_json::from_str(&text) {
             Ok(typed @ (Value::Number(_) | Value::Bool(_))) if !is_text => typed,
             _ => text.into(),

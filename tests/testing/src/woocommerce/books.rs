@@ -15,6 +15,12 @@ pub enum Gateway {
     CashOnDelivery,
     /// The order is `on-hold` until staff see the money.
     Transfer,
+    /// The same, for a cheque.
+    Cheque,
+    /// The buyer is at their bank, and the order keeps its status. [`Books::approve`] ends that.
+    AtBank,
+    /// The card is authorised, and the order is `on-hold` until staff capture the money.
+    Authorized,
 }
 
 /// The shop's database and settings.
@@ -29,6 +35,10 @@ pub struct Books {
     pub tax_basis_points: u32,
     /// Tax rates that override `tax_basis_points`, by state code.
     pub state_taxes: BTreeMap<&'static str, u32>,
+    /// Tax rates that override all others, by postcode.
+    pub postcode_taxes: BTreeMap<&'static str, u32>,
+    /// Whether the prices of products are entered with tax.
+    pub prices_include_tax: bool,
     /// Whether taxes are turned off, as they are in a new installation.
     pub has_taxes_off: bool,
     /// Whether a placeholder replaces the payment page, as it does in a new installation.
@@ -43,6 +53,12 @@ pub struct Books {
     pub refuses_key: bool,
     /// The key is accepted only for `GET`.
     pub is_key_read_only: bool,
+    /// The web server does not pass the `Authorization` header to PHP.
+    pub drops_authorization: bool,
+    /// A firewall refuses each request whose method, target or body contains one of these texts.
+    pub blocked: Vec<&'static str>,
+    /// A plugin makes PHP fail for each request whose body contains this text.
+    pub crashes_on: Option<&'static str>,
     /// The API is only at `?rest_route=`.
     pub has_plain_permalinks: bool,
     /// The origin that every request is redirected to.
@@ -57,6 +73,12 @@ pub struct Books {
     pub most_payable: usize,
     /// How many mails about canceled orders the seller has got.
     pub mails_to_seller: usize,
+    /// The method and the target of every request.
+    pub requests: Vec<String>,
+    /// How many requests are being served now, and the most that ever were.
+    pub in_flight: (usize, usize),
+    /// The orders for which a gateway has taken money that WooCommerce does not show.
+    pub charged_unseen: Vec<usize>,
     /// The path and query of every `GET`.
     pub reads: Vec<String>,
     /// The responses that a page cache has kept, by their path.
@@ -64,7 +86,6 @@ pub struct Books {
     /// Each order as it was before its last change, by its id.
     pub(super) earlier: BTreeMap<usize, Value>,
     pub(super) url: String,
-    requests: usize,
 }
 
 pub(super) fn now() -> String {
@@ -78,7 +99,17 @@ fn is_payable(order: &Value) -> bool {
 impl Books {
     pub(super) fn new(url: &str) -> Self {
         let (url, currency) = (url.to_owned(), "EUR".to_owned());
-        Self { url, currency, version: (11, 0, 1), gateways: vec!["card"], ..Self::default() }
+        // Many hosts block these methods.
+        let (gateways, blocked) = (vec!["card"], vec!["PUT /", "PATCH /", "DELETE /"]);
+        Self {
+            url,
+            currency,
+            version: (11, 0, 1),
+            gateways,
+            blocked,
+            prices_include_tax: true,
+            ..Self::default()
+        }
     }
 
     /// Adds a private product, and returns its id.
@@ -157,8 +188,23 @@ impl Books {
             }
             Gateway::CashOnDelivery => ("cod", "processing"),
             Gateway::Transfer => ("bacs", "on-hold"),
+            Gateway::Cheque => ("cheque", "on-hold"),
+            Gateway::AtBank => {
+                order["payment_method"] = "card".into();
+                return;
+            }
+            Gateway::Authorized => {
+                order["transaction_id"] = format!("ch_{id}").into();
+                ("card", "on-hold")
+            }
         };
         (order["payment_method"], order["status"]) = (method.into(), status.into());
+    }
+
+    /// Lets a buyer who is at their bank approve the payment. Like Stripe's plugin, the gateway then takes
+    /// the money in any case, but marks the order as paid only if it is still `pending` or `failed`.
+    pub fn approve(&mut self, id: usize) {
+        if is_payable(&self.orders[id - 1]) { self.pay(id) } else { self.charged_unseen.push(id) }
     }
 
     /// Returns the orders that a warehouse would ship: paid or cash on delivery, and neither on
@@ -189,10 +235,10 @@ impl Books {
         }
     }
 
-    /// Counts a request, and returns the fault to apply to it.
-    pub(super) fn next_fault(&mut self) -> Fault {
-        self.requests += 1;
-        self.requests.checked_rem(self.faults.len()).map_or(Fault::None, |at| self.faults[at])
+    /// Records a request, and returns the fault to apply to it.
+    pub(super) fn next_fault(&mut self, request: String) -> Fault {
+        self.requests.push(request);
+        self.requests.len().checked_rem(self.faults.len()).map_or(Fault::None, |at| self.faults[at])
     }
 
     /// Returns the order `id` for editing, after saving its old state for stale reads and updating

@@ -78,6 +78,16 @@ impl WooCommerce {
         self.books.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Keeps a request in flight for this long.
+    fn take_time(&self, time: Duration) {
+        let mut books = self.books();
+        let (now, most) = books.in_flight;
+        books.in_flight = (now + 1, most.max(now + 1));
+        drop(books);
+        std::thread::sleep(time);
+        self.books().in_flight.0 -= 1;
+    }
+
     /// Serves one HTTP request with the next configured fault. Returns `None` if no response was
     /// sent.
     fn serve(&self, mut stream: &TcpStream) -> Option<()> {
@@ -96,10 +106,10 @@ impl WooCommerce {
         let (method, target) = head.first()?.rsplit_once(' ')?.0.split_once(' ')?;
         let has_key = header("authorization") == Some(AUTHORIZATION);
         let request = Request { method, target, has_key, body };
-        let fault = self.books().next_fault();
+        let fault = self.books().next_fault(format!("{method} {target}"));
         let handle = || through_cache(&mut self.books(), &request, fault == Fault::Stale);
         match fault {
-            Fault::Late(ms) => std::thread::sleep(Duration::from_millis(ms)),
+            Fault::Late(ms) => self.take_time(Duration::from_millis(ms)),
             Fault::Twice | Fault::Lost => drop(handle()),
             Fault::None | Fault::Page(_) | Fault::Stale | Fault::Garbled => {}
         }
@@ -142,6 +152,10 @@ fn wordpress(books: &mut Books, request: &Request<'_>, is_stale: bool) -> Respon
     if let Some(host) = &books.redirects_to {
         return (301, format!("{host}{}", request.target), String::new());
     }
+    let whole = format!("{} {} {}", request.method, request.target, request.body);
+    if books.blocked.iter().any(|it| whole.contains(it)) {
+        return (403, String::new(), "<h1>Forbidden</h1>".to_owned());
+    }
     let (path, text) = request.target.split_once('?').unwrap_or((request.target, ""));
     let query: Query = form_urlencoded::parse(text.as_bytes()).into_owned().collect();
     let route = match (path.strip_prefix("/shop/wp-json"), query.get("rest_route")) {
@@ -155,12 +169,23 @@ fn wordpress(books: &mut Books, request: &Request<'_>, is_stale: bool) -> Respon
             return (status, String::new(), page.to_owned());
         }
     };
-    let (status, body) = if books.refuses_key || !request.has_key {
-        error(401, "woocommerce_rest_cannot_view")
-    } else if books.is_key_read_only && request.method != "GET" {
-        error(401, "woocommerce_rest_authentication_error")
+    let method = query.get("_method").map_or(request.method, String::as_str);
+    let explained = |(status, mut body): (u16, Value), message: &str| {
+        body["message"] = message.into();
+        (status, body)
+    };
+    let (status, body) = if books.refuses_key || books.drops_authorization || !request.has_key {
+        explained(error(401, "woocommerce_rest_cannot_view"), "Sorry, you cannot list resources.")
+    } else if books.is_key_read_only && method != "GET" {
+        let message = "The API key provided does not have write permissions.";
+        explained(error(401, "woocommerce_rest_authentication_error"), message)
+    } else if books.crashes_on.is_some_and(|it| whole.contains(it)) {
+        explained(
+            error(500, "internal_server_error"),
+            "<p>There has been a critical error on this website.</p>",
+        )
     } else {
-        books.handle((request.method, route), &query, &request.body, is_stale)
+        books.handle((method, route), &query, &request.body, is_stale)
     };
     (status, String::new(), format!("{}{body}", books.output_of_plugins))
 }

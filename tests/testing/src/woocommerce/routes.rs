@@ -54,12 +54,12 @@ impl Books {
             }
             ("POST", ["orders"]) => (201, self.create(body)),
             ("POST", ["orders", "batch"]) => (200, json!([])),
-            ("PUT", ["orders", _]) if !exists => {
+            ("POST" | "PUT", ["orders", _]) if !exists => {
                 error(400, "woocommerce_rest_shop_order_invalid_id")
             }
             (_, ["orders", ..]) if !exists => error(404, "woocommerce_rest_shop_order_invalid_id"),
             ("GET", ["orders", _]) => (200, self.shown(id, is_stale).clone()),
-            ("PUT", ["orders", _]) => {
+            ("POST" | "PUT", ["orders", _]) => {
                 if let Some((id, gateway)) = self.before_update.take() {
                     self.finish(id, gateway);
                 }
@@ -95,6 +95,9 @@ impl Books {
                 json!({ "value": if self.has_taxes_off { "no" } else { "yes" } })
             }
             ["settings", "tax", "woocommerce_shipping_tax_class"] => json!({ "value": "inherit" }),
+            ["settings", "tax", "woocommerce_prices_include_tax"] => {
+                json!({ "value": if self.prices_include_tax { "yes" } else { "no" } })
+            }
             ["system_status"] => json!({ "environment": { "version": self.version_text() } }),
             ["payment_gateways"] => ["card", "bacs", "cheque", "cod"]
                 .into_iter()
@@ -163,7 +166,10 @@ impl Books {
         let lines = body["line_items"].as_array().into_iter().flatten().filter(is_known);
         let lines = lines.chain(body["shipping_lines"].as_array().into_iter().flatten());
         let of_state = body["shipping"]["state"].as_str().and_then(|it| self.state_taxes.get(it));
-        let rate = if self.has_taxes_off { 0 } else { *of_state.unwrap_or(&self.tax_basis_points) };
+        let of_postcode =
+            body["shipping"]["postcode"].as_str().and_then(|it| self.postcode_taxes.get(it));
+        let rate = of_postcode.or(of_state).unwrap_or(&self.tax_basis_points);
+        let rate = if self.has_taxes_off { 0 } else { *rate };
         // The net amount and the tax of each line are rounded separately.
         let cents: u64 = lines
             .filter_map(|it| millionths(it["total"].as_str()?))
