@@ -68,6 +68,11 @@ fn a_buyer_on_a_phone_pays_in_the_other_shop() {
 }
 
 #[test]
+fn a_buyer_in_a_wallet_returns_in_time_late_in_another_browser_or_never() {
+    run("wallet");
+}
+
+#[test]
 fn a_branded_shop_is_in_german_from_draw_entry_to_withdrawal() {
     run("brand");
 }

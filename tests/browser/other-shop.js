@@ -73,6 +73,10 @@ run(async () => {
   await sees(buyer, "View the order there");
   await record(buyer, "other-shop-paid");
   await record(staff, "other-shop-console-paid");
+  const { version } = await cluster.api("GET shop");
+  await cluster.api("PATCH admin/shop", { withdrawal: true }, cluster.token, { "if-match": `"${version}"` });
+  await until("the withdrawal page points there", async () => (await (await buyer.goto("/withdrawal")).text()).includes("This is order W2"));
+  await record(buyer, "other-shop-withdrawal");
 
   const second = await toTheLink();
   await follow(buyer, "Back to the order");

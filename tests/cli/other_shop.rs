@@ -62,11 +62,7 @@ impl Buyer<'_> {
 fn the_other_shop_sells_exactly_the_stock_despite_a_leader_crash_and_lost_responses() {
     let woo = WooCommerce::start().expect("a port");
     woo.books().add("L-1", 1);
-    let flags = [
-        "--test-clock",
-        "--set=payments.external.rate=0",
-        "--set=webhooks.private_networks=127.0.0.0/8",
-    ];
+    let flags = ["--test-clock", "--set=webhooks.private_networks=127.0.0.0/8"];
     let mut cluster = Cluster::start(&[(0, &flags), (1, &flags), (2, &flags)]);
     let nodes: Vec<_> = (0..3).map(|at| cluster.api(at).to_owned()).collect();
     let (directory, admin) = (cluster.directory().to_owned(), cluster.admin.clone());

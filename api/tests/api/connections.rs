@@ -19,7 +19,7 @@ use crate::support::shop::{Shop, eventually};
 const PATH: &str = "/v1/cluster/connections";
 
 /// Changes the settings of the connection `name`, as an admin.
-async fn set(site: &Site, name: &str, change: &Value) -> Reply {
+pub(crate) async fn set(site: &Site, name: &str, change: &Value) -> Reply {
     site.ask("PATCH", &format!("{PATH}/{name}")).token(&site.admin()).json(change).send().await
 }
 
@@ -36,7 +36,7 @@ async fn listed(site: &Site) -> Vec<String> {
 }
 
 /// Returns the settings of a Stripe connection whose API is at `url`.
-fn stripe_at(url: &str) -> Value {
+pub(crate) fn stripe_at(url: &str) -> Value {
     json!({ "secret_key": "sk_test_1", "client_key": "pk_test_1", "webhook_secret": WEBHOOK_SECRET, "api_url": url })
 }
 
@@ -72,7 +72,9 @@ async fn changing_the_secret_key_during_checkouts_fails_no_payment() {
     shop.stripe.hold(Operation::Confirm);
     let change = async {
         eventually(async || (shop.stripe.running() > 0).then_some(()).ok_or(String::new())).await;
-        set(&shop.site, "stripe", &json!({ "secret_key": ROLLED_KEY })).await.is(200);
+        // Without a webhook, the change does not wait for an event.
+        let change = json!({ "secret_key": ROLLED_KEY, "webhook_secret": "" });
+        set(&shop.site, "stripe", &change).await.is(200);
         shop.stripe.release(Operation::Confirm);
     };
     assert_eq!(tokio::join!(during.confirm(), change).0.is(200)["status"], "paid");

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use firstcome_services::payment::StripeMethods;
 use serde_json::{Value, json};
 
 use crate::install::{install, run};
@@ -120,13 +121,18 @@ async fn requests_responses_and_events_have_the_types_of_stripes_package() {
     let text = std::fs::read_to_string(&shared).unwrap();
     std::fs::write(shared, text.replace(OPEN_ENUM, "export type OtherString = never;")).unwrap();
 
-    let shop = Shop::start().await;
-    exercise(&shop).await;
-    let operations: BTreeSet<_> = shop.stripe.calls().iter().map(|call| call.operation).collect();
-    assert_eq!(operations.len(), 6, "every kind of call: {operations:?}");
-    std::fs::write(here.join("check.mts"), program(&shop)).unwrap();
-    shop.site.stop().await;
-    for line in [COMPILE, "node check.mjs"] {
-        run(here, line).unwrap_or_else(|failure| panic!("{failure}"));
+    for methods in [StripeMethods::Card, StripeMethods::Automatic] {
+        let shop = Shop::start_with(|it| it.stripe.methods = methods, |it| it).await;
+        exercise(&shop).await;
+        let test = shop.staff_post("/v1/cluster/connections/stripe/tests", &json!({})).await;
+        assert_eq!(test.is(200)["passed"], true);
+        let operations: BTreeSet<_> =
+            shop.stripe.calls().iter().map(|call| call.operation).collect();
+        assert_eq!(operations.len(), 6, "every kind of call: {operations:?}");
+        std::fs::write(here.join("check.mts"), program(&shop)).unwrap();
+        shop.site.stop().await;
+        for line in [COMPILE, "node check.mjs"] {
+            run(here, line).unwrap_or_else(|failure| panic!("{failure}"));
+        }
     }
 }

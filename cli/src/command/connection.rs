@@ -28,6 +28,7 @@ const NAMES: [&str; 5] = ["stripe", "toss", "smtp", "external", "backup"];
 Examples:
   sudo firstcome connection set stripe           asks for the keys
   sudo firstcome connection set stripe --client-key pk_live_51Hq --secret-file stripe.key
+  sudo firstcome connection set stripe --methods automatic     also PayPal, Klarna and others
   sudo firstcome connection set smtp --host smtp.example.com --user shop --from shop@shop.example
   sudo firstcome connection set backup --bucket-url https://s3.eu-west-1.amazonaws.com/BUCKET/shop \\
     --region eu-west-1 --key-id AKIA... --secret-file s3.secret
@@ -79,6 +80,10 @@ struct Options {
     /// File with the signing secret of Stripe's webhook. The previous one lasts three days.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     webhook_secret_file: Option<PathBuf>,
+    /// For Stripe: offer only cards, or every method of the account that can hold money before it is
+    /// captured. With automatic, Stripe gets the delivery address [default: card].
+    #[arg(long, value_parser = ["card", "automatic"], help_heading = "Provider")]
+    methods: Option<String>,
     /// URL of the provider's API, if it is not the default. For external: the URL of the shop or
     /// bridge.
     #[arg(long, value_name = "URL", help_heading = "Provider")]
@@ -146,7 +151,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let failure = response.parse_success()?.and_then(|it: ConnectionTestBody| it.detail);
             let text = failure.clone().unwrap_or_else(|| format!("{name} accepts the shop"));
             let exit = print(&response, format, |it: &ConnectionTestBody| {
-                format!("{}: {text}\n", it.node)
+                let first = format!("{}: {text}\n", it.node);
+                it.warnings
+                    .iter()
+                    .fold(first, |text, warning| format!("{text}warning: {warning}\n"))
             })?;
             Ok(if failure.is_some() { Exit::Refused } else { exit })
         }
@@ -158,7 +166,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 }
 
 fn table(all: &List<ConnectionBody>) -> String {
-    let row = |it: &ConnectionBody| cells![it.name, it.state, it.source, it.summary, it.problem];
+    let row = |it: &ConnectionBody| {
+        let uses = match (&it.summary, it.methods.as_deref()) {
+            (Some(key), Some("automatic")) => Some(format!("{key}, automatic methods")),
+            _ => it.summary.clone(),
+        };
+        cells![it.name, it.state, it.source, uses, it.problem]
+    };
     table_of(&all.data, &["NAME", "STATE", "SOURCE", "USES", "PROBLEM"], row)
 }
 
@@ -216,6 +230,7 @@ impl Options {
             secret_key: secret(self.secret_file)?,
             client_key: self.client_key,
             webhook_secret: secret(self.webhook_secret_file)?,
+            methods: self.methods,
             api_url: self.api_url,
             kind: self.kind,
             new_account: self.new_account.then_some(true),

@@ -42,10 +42,11 @@ pub struct CheckoutTestBody {
 /// One fault or warning.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 pub struct CheckoutFinding {
-    /// For a SKU: `missing`, `ambiguous`, `parent_product`, `any_option`, `on_public_sale` or `stock_too_low`.
-    /// For the shop: `key_refused`, `key_read_only`, `version_too_old`, `currency_differs`, `taxes_off`,
+    /// For a SKU: `missing`, `ambiguous`, `parent_product`, `any_option`, `on_public_sale`, `stock_too_low` or
+    /// `price_differs`.
+    /// For the shop: `key_refused`, `key_read_only`, `request_blocked`, `version_too_old`, `currency_differs`, `taxes_off`,
     /// `no_payment_method`, `order_refused`, `total_differs`, `coming_soon`, `pay_page_unusable`,
-    /// `transfer_not_held` or `test_order_left`.
+    /// `cannot_cancel`, `transfer_not_held` or `test_order_left`.
     #[schema(example = "missing")]
     pub code: Cow<'static, str>,
     /// The affected SKU. Empty for a product without one, and `null` for a finding about the whole
@@ -60,10 +61,11 @@ pub struct CheckoutFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,
-    /// For `total_differs`: the other shop's total, unless it is in another currency.
+    /// For `total_differs`: the other shop's total, unless it is in another currency. For `price_differs`: its
+    /// own price with tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<MoneyBody>,
-    /// For `total_differs`: this shop's total.
+    /// For `total_differs`: this shop's total. For `price_differs`: the sale's price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,
 }

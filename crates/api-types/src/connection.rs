@@ -27,6 +27,10 @@ pub struct ConnectionBody {
     /// The public key of a provider, the relay and the sender, or the address of the bucket.
     #[schema(example = "pk_live_51Hq")]
     pub summary: Option<String>,
+    /// For Stripe: `card` or `automatic`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "card")]
+    pub methods: Option<String>,
     /// Why it is failing.
     #[schema(example = "the mail server refuses the shop's mail: smtp_login")]
     pub problem: Option<String>,
@@ -35,8 +39,8 @@ pub struct ConnectionBody {
     /// In the response to `new_account`: how many payments can no longer be refunded here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrefundable_payments: Option<u64>,
-    /// In the response to a change: what the operator should know, such as that another shop has files
-    /// in the bucket.
+    /// In the response to a change: what the operator should know, such as that Stripe's webhook did not
+    /// arrive, or that another shop has files in the bucket.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!([]))]
     pub warnings: Vec<String>,
@@ -56,6 +60,10 @@ patch! {
         /// For Stripe: the signing secret of its webhook. The previous one is accepted for three more days.
         #[schema(example = "whsec_8fK2")]
         pub webhook_secret: Password,
+        /// For Stripe: `card`, which is the default, or `automatic` for every method of the account that can
+        /// hold money before it is captured. Only with `automatic` does Stripe get delivery addresses.
+        #[schema(example = "automatic")]
+        pub methods: String,
         /// For a provider: where its API is, if not at the usual address.
         #[schema(example = "https://api.stripe.com")]
         pub api_url: String,
@@ -126,4 +134,8 @@ pub struct ConnectionTestBody {
     /// Why the test failed and how to fix it, in English.
     #[schema(example = "smtp.example.com:587 refuses the login: check user and password")]
     pub detail: Option<String>,
+    /// What to change although the test has passed, in English.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!([]))]
+    pub warnings: Vec<String>,
 }

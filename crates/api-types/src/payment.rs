@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use firstcome_domain::order::{Capture, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, Review};
+use firstcome_domain::payment::link::LinkAttempt;
 use firstcome_domain::payment::refunds;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -102,10 +103,20 @@ pub struct ExternalBody {
     pub closing: bool,
     /// Whether it was paid too late, and waits for staff.
     pub paid_late: bool,
-    /// Whether its buyer has chosen a bank transfer there. `state` is `open` meanwhile, and there is no link.
+    /// Whether it is on hold there until the buyer's money arrives: `hold` is `transfer` or `other`.
     #[serde(default)]
     #[schema(required = true)]
     pub awaiting_transfer: bool,
+    /// Present while it is on hold there: for a bank transfer, for an authorised payment that is not
+    /// captured yet, or for another payment such as a cheque. `state` is `open` meanwhile, and there is no link.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold: Option<words::LinkHold>,
+    /// Present if the order here has ended unpaid, but the buyer may have been charged all the same.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_charged: bool,
+    /// Present if the last link could not be offered, as when the other shop arrives at another total.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub link_failed: bool,
     /// Whether it was paid for another total, and waits for staff.
     #[serde(default)]
     #[schema(required = true)]
@@ -114,7 +125,7 @@ pub struct ExternalBody {
     #[serde(default)]
     #[schema(required = true)]
     pub closed_elsewhere: bool,
-    /// Its page in that shop, once it is paid or awaits a transfer; only on the payment itself, for its buyer.
+    /// Its page in that shop, once it is paid or on hold; only on the payment itself, for its buyer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "https://shop.example/checkout/order-received/1042/?key=wc_order_x")]
     pub url: Option<String>,
@@ -307,6 +318,11 @@ impl PaymentBody {
             checkout: None,
             external: payment.extra.external.as_ref().and_then(|all| {
                 let main = all.main()?;
+                let hold = all.is_on_hold().then(|| match payment.attempt_at(all.last_number()) {
+                    None => words::LinkHold::Transfer,
+                    Some(LinkAttempt::Authorized) => words::LinkHold::Authorized,
+                    Some(_) => words::LinkHold::OtherPayment,
+                });
                 Some(ExternalBody {
                     state: main.state.as_str().into(),
                     number: main.number.clone(),
@@ -314,7 +330,17 @@ impl PaymentBody {
                     shop: main.shop.clone(),
                     closing: all.ending.is_some(),
                     paid_late: payment.extra.review == Some(Review::PaidLate),
-                    awaiting_transfer: all.awaits_transfer(),
+                    awaiting_transfer: hold
+                        .as_ref()
+                        .is_some_and(|it| *it != words::LinkHold::Authorized),
+                    hold,
+                    may_be_charged: payment.status == PaymentStatus::Canceled
+                        && payment.may_be_paid_elsewhere(),
+                    link_failed: all
+                        .links
+                        .iter()
+                        .rfind(|it| it.seen.is_some())
+                        .is_some_and(|it| it.is_failed),
                     total_differs: payment.disputed_link().is_some()
                         || payment.extra.review == Some(Review::TotalDiffers),
                     closed_elsewhere: payment.was_closed_there(),

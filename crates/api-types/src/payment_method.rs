@@ -50,6 +50,10 @@ pub struct MethodBody {
     /// It is set up, but has just refused the shop's account. Left out if `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
+    /// For Stripe, if it offers more than cards: `automatic`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "automatic")]
+    pub methods: Option<String>,
     /// Why it does not take the total that the request names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::ProviderRefusal>,

@@ -24,7 +24,7 @@ pub struct SettingsBody {
     /// How long an order may stay unpaid.
     pub pay_within_seconds: i64,
     /// Maximum total time by which payment attempts can extend an order's payment deadline
-    /// (`pay_by`).
+    /// (`pay_by`). A payment that is under way at the deadline also gets this much more time, once.
     pub confirm_grace_seconds: i64,
     /// Maximum number of attempts to pay for an order, including the first.
     pub pay_attempts: u32,
@@ -85,7 +85,8 @@ pub struct SettingsBody {
     /// If the cluster is down for longer than this, the payment deadlines of unpaid orders are
     /// extended by the length of the outage, up to `outage_grace_max_seconds`.
     pub outage_grace_min_seconds: i64,
-    /// Maximum time that one outage adds to the payment deadline of an unpaid order.
+    /// Maximum time that one outage adds to the payment deadline of an unpaid order. The same limit
+    /// applies to a buyer's wait for a link to the seller's other shop.
     pub outage_grace_max_seconds: i64,
     /// Time until a `paid` order automatically becomes `shipping`; `null`: never.
     pub ship_after_seconds: Option<i64>,

@@ -212,6 +212,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "payments.stripe.secret_file" => Text(payments.stripe.secret_file);
     "payments.stripe.client_key" => Trimmed(payments.stripe.client_key);
     "payments.stripe.webhook_secret_file" => Text(payments.stripe.webhook_secret_file);
+    "payments.stripe.methods" => Parsed(payments.stripe.methods);
     "payments.stripe.url" => Parsed(payments.stripe.url);
     "payments.stripe.concurrency" => Count(payments.stripe.limits.concurrency, 1);
     "payments.stripe.rate" => Count(payments.stripe.limits.rate, 0);

@@ -58,9 +58,9 @@ pub use crate::order::reservation::{
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
-    LinkReport, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview,
-    PaymentSelect, PaymentSettle, ProviderReport, RefundRetry, Resolution, SaleRefundRetry,
-    Settlement, TransferAdd, TransferRecord, TransferReverse, TransferWaive,
+    LinkAttemptReport, LinkReport, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve,
+    PaymentReview, PaymentSelect, PaymentSettle, ProviderReport, RefundRetry, Resolution,
+    SaleRefundRetry, Settlement, TransferAdd, TransferRecord, TransferReverse, TransferWaive,
 };
 pub use crate::payment::incident::IncidentReport;
 use crate::permission::Needs;
@@ -430,6 +430,7 @@ macro_rules! list_commands {
     279 CancellationReject,
     280 OrderDeliverAt,
     281 OrderRedirect,
+    282 LinkAttemptReport,
     $($more)*
     } };
 }

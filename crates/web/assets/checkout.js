@@ -46,7 +46,11 @@ try {
   button.disabled = false;
   button.onclick = async () => {
     button.disabled = refusal.hidden = true;
-    await pay().catch(({ message }) => Object.assign(refusal, { textContent: message, hidden: false }));
+    checkout.toggleAttribute("data-paying", true);
+    await pay().catch(({ message }) => {
+      Object.assign(refusal, { textContent: message, hidden: false });
+      checkout.toggleAttribute("data-paying", false);
+    });
     button.disabled = false;
   };
 } catch {

@@ -102,8 +102,10 @@ function tick() {
   // In the last seconds, a finger that waits for the buy button must not hit another one.
   if (clock && ms < 10_000 && isClockSet) for (const step of all("[data-prepare]")) step.remove();
   if (ms <= 0 && isClockSet && !clock?.closest("[hidden].opening")) openSale(isSending);
-  // An order whose time is up no longer says that it is held.
-  if (all(".won [data-until]").some((clock) => msUntil(clock) < -2000) && isClockSet && performance.now() > 5000) return loadAgain();
+  // An order whose time is up no longer says that it is held. While the buyer is paying, a reload would close
+  // their bank's dialog, and the order has a grace period.
+  const isOver = all(".won [data-until]").some((clock) => msUntil(clock) < -2000) && !document.querySelector("[data-paying]");
+  if (isOver && isClockSet && performance.now() > 5000) return loadAgain();
   setTimeout(tick, ms > 0 ? ms % 1000 || 1000 : 1000);
 }
 

@@ -43,10 +43,11 @@ use firstcome_domain::order::statement::{CancellationRequest, Verdict};
 use firstcome_domain::order::{Order, OrderExtra};
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::facts::{
-    Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Unpayable,
+    Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Review, Unpayable,
 };
+use firstcome_domain::payment::grace::Grace;
 use firstcome_domain::payment::incident::Incidents;
-use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkAttempt, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
@@ -1344,6 +1345,7 @@ pub fn level_6_actions() -> Vec<Action> {
     ]
     .into_iter()
     .chain(packing_actions())
+    .chain(grace_actions())
     .collect()
 }
 
@@ -1385,6 +1387,21 @@ fn packing_actions() -> Vec<Action> {
     ]
 }
 
+/// Returns samples of what feature level 6 added to the reports about payments.
+fn grace_actions() -> Vec<Action> {
+    let (state, reference) = (LinkState::OnHold, "398".into());
+    let seen = ExternalOrderState { state, reference, number: None, total: Some(399), shop: None };
+    let report = LinkReport { order: ORDER, link: 1, call: LinkCall::Close, seen, url: None };
+    let reported = |report| {
+        Action::PaymentReport(PaymentReport { order: ORDER, provider: Provider::Stripe, report })
+    };
+    vec![
+        Action::LinkAttemptReport(LinkAttemptReport { report, attempt: LinkAttempt::Authorized }),
+        reported(ProviderReport::UnderWay),
+        reported(ProviderReport::Outdated { reference: "pi_400".into() }),
+    ]
+}
+
 /// Returns samples of the rows that feature level 6 added for orders. The first is a copy of `order` with
 /// all the fields of that level.
 pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, FormerPromises) {
@@ -1392,6 +1409,15 @@ pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, For
     let verdict =
         Verdict { at: Millis::new(386), is_accepted: false, reason: Some("It has left.".into()) };
     order.payment.extra.surplus = Some(1);
+    let attempts = [LinkAttempt::UnderWay, LinkAttempt::Offline, LinkAttempt::Interrupted];
+    order.payment.extra.review = Some(Review::PaymentInterrupted);
+    order.payment.extra.grace = Some(Box::new(Grace {
+        was_given: true,
+        was_held_for_capture: true,
+        attempts: (1..).zip(attempts).collect(),
+        waiting_since: at(401),
+        given_back_ms: 402,
+    }));
     order.extra = OrderExtra {
         full_pay_by: at(387),
         bound: Some(Stamp { revision: Revision::new(388), now: Millis::new(389) }),

@@ -12,8 +12,9 @@ use firstcome_domain::value::{
 use firstcome_domain::{Millis, field};
 use firstcome_i18n::Zone;
 use firstcome_input::flag::{self, FlagError};
+use firstcome_input::number;
+use firstcome_input::price::{self, PriceError};
 use firstcome_input::time::{self, Time, TimeError};
-use firstcome_input::{number, price};
 
 use super::super::report::{Note, Report};
 use super::entry::Entry;
@@ -171,8 +172,16 @@ impl<'a> Reader<'a> {
         let read = if is_plain || line.is_number(column) { price::read_plain } else { price::read };
         let read = |cell: &str| {
             let price = read(cell, named.or(default)).map_err(|error| {
-                let hint = "; or add a currency column, or set the shop's currency";
-                format!("{error}{}", if error.needs_currency() { hint } else { "" })
+                let hint = match error {
+                    PriceError::Decimals(_) => {
+                        "; if this is a price without tax, use the price that buyers pay"
+                    }
+                    _ if error.needs_currency() => {
+                        "; or add a currency column, or set the shop's currency"
+                    }
+                    _ => "",
+                };
+                format!("{error}{hint}")
             })?;
             match named.filter(|named| *named != price.currency) {
                 Some(named) => Err(format!("the currency column says {}", named.as_str())),

@@ -6,8 +6,8 @@ use std::time::Duration;
 use firstcome_api_types::connection::{ConnectionBody, ConnectionChange, ConnectionTestBody};
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
-use firstcome_domain::Action;
 use firstcome_domain::connection::Service;
+use firstcome_domain::{Action, Feature};
 use firstcome_raft::Reply;
 use firstcome_services::connection::{ChangeError, Connections, Invalid, Prepared, TestFailure};
 
@@ -35,7 +35,8 @@ routes! {
 
     with { names: NAME, status: 200, time_max: TIME_MAX, budget: Admin, ..CHANGE }
 
-    /// Tests a connection from this node. A failed test is a 200 too, with `passed: false`.
+    /// Tests a connection from this node. A failed test is a 200 too, with `passed: false`. For Stripe,
+    /// the test creates a payment, cancels it, and waits up to 8 seconds for its webhook.
     test_connection { master_key: MasterKey::Accepted, codes: &[] } => test;
 
     /// Tests new settings, and stores them for all nodes. Needs a token of the master key.
@@ -79,7 +80,10 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let EmptyBody {} = call.json()?;
     let (all, service) = (connections(&call)?, service(&call)?);
-    let failure = all.test(service).await.err();
+    let (warnings, failure) = match Box::pin(all.test(service)).await {
+        Ok(warnings) => (warnings, None),
+        Err(failure) => (Vec::new(), Some(failure)),
+    };
     let body = ConnectionTestBody {
         object: "connection_test".into(),
         name: service.as_str().into(),
@@ -87,6 +91,7 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
         passed: failure.is_none(),
         code: failure.as_ref().map(|it| it.code.into()),
         detail: failure.map(|it| it.detail),
+        warnings,
     };
     ApiResponse::json(call.route, &body)
 }
@@ -95,12 +100,16 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let (service, change): (_, ConnectionChange) = (service(&call)?, call.json()?);
     let all = current(&call).await?;
     // Checked here too, so that a service is not tested for a change that the rules would refuse.
-    if call.app.node.level() < service.since() {
-        return Err(Problem::new(Code::FeatureUnavailable).member("level", service.since().0));
+    let has_new_setting = service == Service::Stripe
+        && change.methods.as_ref().is_some_and(|it| it.trim() == "automatic");
+    let since = if has_new_setting { Feature::ProviderSetup.level() } else { service.since() };
+    if call.app.node.level() < since {
+        return Err(Problem::new(Code::FeatureUnavailable).member("level", since.0));
     }
     let Prepared { command, left_behind, warnings } =
         Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
     let reply = decide(&call, Action::ConnectionSet(command)).await?;
+    let warnings = Box::pin(all.test_stored(service)).await.unwrap_or(warnings);
     let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;
     let unrefundable_payments = left_behind.map(|count| count as u64);
     call.wrote(&ConnectionBody { unrefundable_payments, warnings, ..body }, &reply)

@@ -1,11 +1,15 @@
 //! The address of an order: given late or corrected, by its customer or by staff.
 
+use std::sync::Arc;
+
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
-use firstcome_domain::command::{OrderAddressSet, OrderRedirect};
+use firstcome_domain::command::{OrderAddressSet, OrderRedirect, PaymentReport, ProviderReport};
 use firstcome_domain::order::Order;
+use firstcome_domain::payment::Provider;
 use firstcome_domain::value::{CountryCode, Sealed};
-use firstcome_domain::{Action, Done, OrderId, Outcome, View as _};
+use firstcome_domain::{Action, Command, Done, OrderId, Outcome, View as _};
+use firstcome_services::payment::StripeMethods;
 
 use super::delivery::Delivery;
 use super::order::read_order;
@@ -65,13 +69,13 @@ fn previous(call: &Call, order: &Order) -> Option<(Sealed, CountryCode)> {
 async fn set(
     call: &Call,
     id: OrderId,
-    order: Option<&Order>,
+    before: Option<&Order>,
     customer: impl Fn() -> Result<Customer, Problem>,
     action: fn(OrderAddressSet) -> Action,
 ) -> Result<ApiResponse, Problem> {
     let make = || {
         let OrderAddress { address_id, mut address } = call.json()?;
-        let previous = order.and_then(|order| previous(call, order));
+        let previous = before.and_then(|order| previous(call, order));
         // A correction that names no country stays in the order's.
         if let Some(address) = address.as_mut().filter(|it| it.country.is_none()) {
             address.country = previous.as_ref().map(|(_, country)| country.as_str().to_owned());
@@ -87,5 +91,20 @@ async fn set(
     };
     let reply = call.propose_sealed(make).await?;
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    let is_new = !reply.replayed && before.is_some_and(|it| it.address != order.address);
+    let newer = if is_new { discard_outdated_payment(call, order).await } else { None };
+    let order = newer.as_ref().unwrap_or(order);
     Ok(call.wrote(&OrderBody::of(order), &reply)?.tagged(order.row.version))
+}
+
+/// Discards the order's unused payment at Stripe if that was sent the old address, which a wallet such as
+/// `PayPal` would show to the buyer. Returns the changed order, or `None` if nothing was discarded.
+async fn discard_outdated_payment(call: &Call, order: &Order) -> Option<Arc<Order>> {
+    let provider = Provider::Stripe;
+    let has_address = call.app.options.payments.stripe_methods() == StripeMethods::Automatic;
+    let reference = order.unused_reference(provider).filter(|_| has_address)?.to_owned();
+    let report = ProviderReport::Outdated { reference };
+    let action = Action::PaymentReport(PaymentReport { order: order.id, provider, report });
+    let reply = call.app.propose(Command::by_node(action)).await.ok()?;
+    if let Outcome::Done(Done::Order(order)) = reply.outcome { Some(order) } else { None }
 }

@@ -196,7 +196,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let mut body = PaymentBody::of(order);
     if let Some(external) = &mut body.external {
         external.url = external_order_url(call, order)?;
-        if external.awaiting_transfer {
+        if external.hold.is_some() {
             return Ok(body);
         }
     }
@@ -241,12 +241,12 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
 }
 
 /// Returns the URL of the buyer's order page in the external shop, or `None` unless the order is
-/// paid there or awaits a transfer. Also returns `None` if no link is stored, or it cannot be
+/// paid or on hold there. Also returns `None` if no link is stored, or it cannot be
 /// decrypted.
 fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
     let Some(external) = &order.payment.extra.external else { return Ok(None) };
     let paying = external.links.iter().find(|it| it.phase.pays());
-    let link = paying.or_else(|| external.links.last().filter(|_| external.awaits_transfer()));
+    let link = paying.or_else(|| external.links.last().filter(|_| external.is_on_hold()));
     let Some(sealed) = link.and_then(|it| it.url.as_ref()) else { return Ok(None) };
     // The link was sealed for the order that it was made for.
     let payment = PaymentId::new(external.origin.unwrap_or(order.id).get());

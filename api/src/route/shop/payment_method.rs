@@ -6,6 +6,7 @@ use firstcome_domain::field;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
+use firstcome_services::payment::StripeMethods;
 use firstcome_services::payment::alarms::refuses_account;
 
 use crate::openapi::spec::{Form, Reads, parameter};
@@ -49,6 +50,9 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
             provider: provider.as_str().into(),
             available: is_offered && refusal.is_none() && !is_refusing,
             suspended: is_offered && is_refusing,
+            methods: Some(payments.stripe_methods())
+                .filter(|it| provider == Provider::Stripe && *it != StripeMethods::Card)
+                .map(|it| it.to_string()),
             reason: refusal.map(Unpayable::as_str).map(Into::into),
         }
     };

@@ -1,12 +1,14 @@
 //! Paying for an order with the sandbox, as a customer's browser and a provider see it. The modules
 //! pay with Stripe and Toss.
 
+mod deadline;
 mod incidents;
 mod outcomes;
 mod partial_refunds;
 mod queues;
 mod refunds;
 mod requests;
+mod stripe_setup;
 
 use firstcome_domain::Role;
 use serde_json::{Value, json};

@@ -146,8 +146,11 @@ words! {
     PaymentReview {
         RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed",
         PaidLate "paid_late", ClosedElsewhere "closed_elsewhere", TotalDiffers "total_differs",
-        UnpaidElsewhere "unpaid_elsewhere", AddressDiffers "address_differs"
+        UnpaidElsewhere "unpaid_elsewhere", AddressDiffers "address_differs",
+        AwaitingCapture "awaiting_capture", PaymentInterrupted "payment_interrupted"
     }
+    /// What an order in the other shop is on hold for.
+    LinkHold { Transfer "transfer", Authorized "authorized", OtherPayment "other" }
     /// Why a provider does not take a payment.
     ProviderRefusal {
         AmountTooSmall "amount_too_small", AmountTooLarge "amount_too_large",

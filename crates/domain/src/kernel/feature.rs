@@ -209,6 +209,12 @@ features! {
     WholeSaleStock,
     /// The profile can require a phone number in addresses.
     RequiredPhone,
+    /// A payment that is under way at the deadline gets a grace period, an authorised one in the other shop
+    /// keeps its units, and a buyer gets back the time that they waited for a link.
+    PaymentGrace,
+    /// An incident can quote the provider, a missing webhook is recorded, and Stripe can offer other
+    /// methods than cards.
+    ProviderSetup,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -47,8 +47,8 @@ impl Rule for OrderAddressSet {
         }
         let external = order.payment.extra.external.as_ref();
         let has_links = external.is_some_and(|it| !it.links.is_empty());
-        let is_paying_elsewhere = external.is_some_and(|it| it.awaits_transfer())
-            || order.payment.disputed_link().is_some();
+        let is_paying_elsewhere =
+            external.is_some_and(|it| it.is_on_hold()) || order.payment.disputed_link().is_some();
         if order.payment.status == PaymentStatus::Confirming || is_paying_elsewhere {
             return Err(Refusal::PaymentInProgress);
         }

@@ -2,6 +2,7 @@
 
 use super::command::{PaymentBegin, PaymentSelect};
 use super::events::publish;
+use super::link_wait;
 use super::row::{Method, PaymentStatus, Provider};
 use super::state::PROVIDER_REF_CHARS_MAX;
 use crate::draft::Draft;
@@ -71,7 +72,7 @@ fn select(
     field::require(is_elsewhere == payment.extra.external.is_some(), "/provider", "not_available")?;
     let is_disputed = payment.disputed_link().is_some();
     if let Some(external) = &mut payment.extra.external {
-        if external.ending.is_some() || external.awaits_transfer() || is_disputed {
+        if external.ending.is_some() || external.is_on_hold() || is_disputed {
             return Err(Refusal::PaymentInProgress);
         }
         if let Some(comparison) = &mut payment.extra.comparison {
@@ -88,6 +89,7 @@ fn select(
     }
     if is_elsewhere {
         short_hold::end(draft, &mut order);
+        link_wait::begin(draft, &mut order);
     }
     let payment = &mut order.payment;
     if let Some(old) = payment.method.take() {

@@ -1,8 +1,10 @@
 //! Closes an order's payment link in the other shop before the order ends. The order keeps its
 //! units for as long as the link may still be paid.
 
+use super::facts::Review;
 use super::hold::ANSWER_WAIT_MS;
 use super::link::{Ending, PaymentLink};
+use super::link_wait;
 use crate::draft::Draft;
 use crate::draw::report::places;
 use crate::extension::lazy;
@@ -30,6 +32,7 @@ pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) ->
     }
     external.is_asked = false;
     external.close();
+    order.payment.extra.review.take_if(|it| *it == Review::AwaitingCapture);
     if is_new {
         // The final read of the link normally ends the order sooner. This timeout applies if the
         // other shop does not respond.
@@ -54,10 +57,11 @@ pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     }
     let mut closing = order.clone();
     let end = external.asked_at.filter(|_| external.is_asked).map(|at| at.plus(ANSWER_WAIT_MS));
+    let end = end.map(|earliest| link_wait::next_deadline(draft, &mut closing, earliest));
     match end {
         // It is not the buyer's fault that they have no link.
         Some(end) if draft.now() < end => {
-            lazy::store(draft, lazy::until(order, end, order.extended));
+            lazy::store(draft, lazy::until(&closing, end, order.extended));
         }
         _ if begin(draft, &mut closing, Ending::Unpaid) => drop(draft.put(closing)),
         Some(_) => {

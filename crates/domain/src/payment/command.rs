@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Charge, Unpayable};
-use super::link::{ExternalOrderState, LinkCall};
+use super::link::{ExternalOrderState, LinkAttempt, LinkCall};
 use super::row::Provider;
 use crate::kernel::id::{OrderId, RefundId, SaleId};
 use crate::kernel::value::{Millis, Revision, Sealed};
@@ -231,6 +231,14 @@ pub enum ProviderReport {
         /// The provider's id for that object.
         reference: String,
     },
+    /// The buyer has begun to pay, and is at their bank or in a wallet. This and the next are from level 6
+    /// on.
+    UnderWay,
+    /// The provider's object for the payment has an old delivery address, so the buyer needs a new one.
+    Outdated {
+        /// The provider's id for that object.
+        reference: String,
+    },
 }
 
 /// What the leader heard from a provider, and what a provider's callback said.
@@ -277,6 +285,16 @@ pub struct LinkReport {
     pub url: Option<Sealed>,
 }
 
+/// A [`LinkReport`] about a link whose buyer has tried to pay, without a result.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct LinkAttemptReport {
+    /// The request and its response.
+    pub report: LinkReport,
+    /// How far the buyer has got.
+    pub attempt: LinkAttempt,
+}
+
+impl Versioned for LinkAttemptReport {}
 impl Versioned for LinkReport {}
 impl Versioned for PaymentReport {}
 impl Versioned for RefundRetry {}

@@ -5,19 +5,18 @@
 
 use std::sync::Arc;
 
-use super::closing;
 use super::command::LinkReport;
 use super::facts::Review;
-use super::link::{Ending, ExternalOrderState, LinkCall, LinkState, Mismatch, PaymentLink, Phase};
-use super::mismatch;
+use super::link::{
+    Ending, ExternalOrderState, LinkAttempt, LinkCall, LinkState, Mismatch, PaymentLink, Phase,
+};
 use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
+use super::{closing, grace, link_wait, mismatch};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
-use crate::extension::lazy;
 use crate::field;
-use crate::journal::event::Event;
 use crate::order::lifecycle::transition;
 use crate::order::row::{Order, Status};
 use crate::order::unpaid_end;
@@ -30,13 +29,15 @@ use crate::stock::row::Reason;
 const UNASKED_LINKS_MAX: usize = 2;
 
 /// Records the external shop's report about a payment link, and pays, confirms or ends the order,
-/// or opens a review, accordingly. May also extend the deadline for a bank transfer, and mail the
-/// buyer about that or about a late payment. Refuses an unknown link. Ignores the report of a call
-/// that is no longer the current one, unless `applies_when_stale` accepts it.
+/// or opens a review, accordingly. May also extend the deadline for the buyer's `attempt`, a bank
+/// transfer or their wait for the link, and mail the buyer about a transfer or a late payment. Refuses
+/// an unknown link. Ignores the report of a call that is no longer the current one, unless
+/// `applies_when_stale` accepts it.
 pub(super) fn apply(
     draft: &mut Draft<'_>,
     mut order: Order,
     report: &LinkReport,
+    attempt: Option<LinkAttempt>,
 ) -> Result<Arc<Order>, Refusal> {
     let external = order.payment.extra.external.as_ref();
     let link = external.and_then(|it| it.link(report.link));
@@ -53,6 +54,7 @@ pub(super) fn apply(
     link.news.take_if(|news| report.call == LinkCall::Read(*news));
     let seen = merged(link.seen.clone(), &report.seen);
     let (before, state) = (link.phase, seen.state);
+    order.payment.record_attempt((report.link, report.call), state, attempt);
     link.phase = next_phase(draft, &order, &link, report, seen.total);
     link.seen = Some(seen);
     let phase = link.phase;
@@ -61,6 +63,7 @@ pub(super) fn apply(
     }
     link.is_failed |= before == Phase::Opening && matches!(phase, Phase::Closing | Phase::Over);
     store_link(&mut order, report.link, link, before);
+    link_wait::end_if_over(draft, &mut order);
 
     let is_unpaid = order.status == Status::PaymentPending;
     let is_disputed = order.payment.disputed_link() == Some(report.link);
@@ -78,8 +81,13 @@ pub(super) fn apply(
         }
     } else if is_unpaid && state == LinkState::Closed && (before == Phase::Offered || is_disputed) {
         end_as_closed_there(draft, &mut order);
-    } else if (phase, state) == (Phase::Offered, LinkState::OnHold) {
-        hold_for_transfer(draft, &mut order);
+    } else if phase == Phase::Offered {
+        match (state, attempt) {
+            (_, Some(LinkAttempt::UnderWay)) => grace::give_at_link(draft, &mut order),
+            (_, Some(LinkAttempt::Authorized)) => grace::hold_for_capture(draft, &mut order),
+            (LinkState::OnHold, _) => hold_for_transfer(draft, &mut order),
+            _ => {}
+        }
     }
     order.payment.extra.review = mismatch::review_of(&order);
     let is_shipped = phase == Phase::Paid && state == LinkState::Fulfilled;
@@ -168,6 +176,8 @@ fn next_phase(
     let is_disputed = order.payment.disputed_link() == Some(number);
     let stays_open_for_transfer =
         mismatch::stays_open_for_transfer(order, number, transfer_ms(draft));
+    let attempt = order.payment.attempt_at(number);
+    let stays_open = attempt.is_some_and(|it| grace::stays_open(order, number, it));
     match (link.phase, state) {
         (Phase::Moved, _) => Phase::Moved,
         // A sold order keeps its link. If that is no longer paid, staff decide in a review.
@@ -194,6 +204,9 @@ fn next_phase(
             Phase::Offered
         }
         (Phase::Offered, LinkState::Open) if is_right => Phase::Offered,
+        // A gateway may add its fee when the buyer pays. That total is compared once it is paid.
+        (Phase::Offered, LinkState::Open) if attempt.is_some() => Phase::Offered,
+        (_, LinkState::Open | LinkState::OnHold) if stays_open => Phase::Offered,
         // The buyer has the bank details, and may have sent the money already.
         (Phase::Offered, LinkState::OnHold) => Phase::Offered,
         (_, LinkState::OnHold) if stays_open_for_transfer => Phase::Offered,
@@ -276,8 +289,7 @@ fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
     let was_ending = extra.external.as_mut().and_then(|it| it.ending.take()).is_some();
     let pay_by = draft.now().plus(hold_ms);
     if was_ending || order.pay_by < Some(pay_by) {
-        *order = lazy::until(order, pay_by, order.extended);
-        draft.publish(Event::OrderExtended { order: order.id, pay_by });
+        grace::hold_until(draft, order, pay_by);
         // The other shop's mail with the bank details names no deadline.
         notify_of_change(draft, order, OrderNotice::Extended);
     }

@@ -131,7 +131,7 @@ impl DisputeStatus {
     }
 }
 
-/// Why staff must review a payment before its order is shipped, least serious first.
+/// Why staff must review a payment before its order is shipped.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Review {
     /// A refund failed.
@@ -152,6 +152,12 @@ pub enum Review {
     TotalDiffers,
     /// It is sold here, but the other shop no longer shows it as paid.
     UnpaidElsewhere,
+    /// Its payment in the other shop is authorised, and has to be captured there. This and the next are from
+    /// level 6 on.
+    AwaitingCapture,
+    /// We canceled its order in the other shop after the buyer had begun to pay, so a gateway may have taken
+    /// money that the other shop does not show.
+    PaymentInterrupted,
 }
 
 impl Review {
@@ -166,6 +172,8 @@ impl Review {
             Self::AddressDiffers => "address_differs",
             Self::TotalDiffers => "total_differs",
             Self::UnpaidElsewhere => "unpaid_elsewhere",
+            Self::AwaitingCapture => "awaiting_capture",
+            Self::PaymentInterrupted => "payment_interrupted",
         }
     }
 }

@@ -6,9 +6,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::row::Provider;
+use super::settle::CODE_CHARS_MAX;
+use crate::kernel::feature::Feature;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
-use crate::kernel::version::Versioned;
+use crate::kernel::version::{Level, Versioned};
 
 /// The latest failure of each subject that has not worked since, newest first.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -21,8 +23,15 @@ pub struct IncidentReport {
     pub provider: Provider,
     /// What it concerns, such as the key or an endpoint.
     pub subject: String,
-    /// How it failed; `None` if it works.
+    /// How it failed, as a code that the provider's own explanation may follow; `None` if it works.
     pub code: Option<String>,
+}
+
+impl IncidentReport {
+    /// Returns the most characters that `code` may have at a feature level.
+    pub const fn chars_max(level: Level) -> usize {
+        if level.has(Feature::ProviderSetup) { 400 } else { CODE_CHARS_MAX }
+    }
 }
 
 impl Versioned for Incidents {}

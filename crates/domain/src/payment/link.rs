@@ -23,7 +23,7 @@ pub enum LinkState {
     Fulfilled,
     /// It was canceled, refunded or deleted.
     Closed,
-    /// It is on hold: its buyer has chosen a bank transfer, or we have flagged it. From level 5 on.
+    /// It is on hold: its money is awaited, as after a bank transfer, or we have flagged it. From level 5 on.
     OnHold,
 }
 
@@ -45,6 +45,19 @@ impl LinkState {
     pub const fn is_paid(self) -> bool {
         matches!(self, Self::Paid | Self::Fulfilled)
     }
+}
+
+/// How far a buyer has got with paying at a link that is not paid. From level 6 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum LinkAttempt {
+    /// The buyer has sent the payment form to a gateway, which may still take the money.
+    UnderWay,
+    /// The link is on hold with a transaction at its gateway, such as an authorised card or a direct debit.
+    Authorized,
+    /// The link is on hold for a payment that is not a bank transfer, such as a cheque or a voucher.
+    Offline,
+    /// We closed the link while its payment was under way.
+    Interrupted,
 }
 
 /// The stage of a payment link's life cycle, as this shop tracks it.
@@ -240,6 +253,11 @@ impl External {
         self.links.get(usize::try_from(number).ok()?.checked_sub(1)?)
     }
 
+    /// Returns the number of the newest payment link, or 0 if there is none.
+    pub fn last_number(&self) -> u32 {
+        u32::try_from(self.links.len()).unwrap_or(u32::MAX)
+    }
+
     /// Returns the payment link with this number, counted from 1, for modification.
     pub(crate) fn link_mut(&mut self, number: u32) -> Option<&mut PaymentLink> {
         self.links.get_mut(usize::try_from(number).ok()?.checked_sub(1)?)
@@ -266,10 +284,10 @@ impl External {
         seen.max_by_key(|it| (it.phase.pays(), is_paid(it)))?.seen.as_ref()
     }
 
-    /// Returns whether the order waits for a bank transfer that its buyer has chosen in the
-    /// external shop. Only the newest payment link counts, and only until it is closed. Always
-    /// false once the order has reached a final status.
-    pub fn awaits_transfer(&self) -> bool {
+    /// Returns whether the buyer has finished the external shop's payment page, and the order waits
+    /// there for the money, for example of a bank transfer. Only the newest payment link counts, and
+    /// only until it is closed. Always false once the order has reached a final status.
+    pub fn is_on_hold(&self) -> bool {
         !self.is_final
             && self.links.last().is_some_and(|it| {
                 matches!(it.phase, Phase::Offered | Phase::Closing)

@@ -1,8 +1,8 @@
-//! The command that reports the state of a link in the seller's other shop. [`compare`] decides what
+//! The commands that report the state of a link in the seller's other shop. [`compare`] decides what
 //! follows from it, or [`level4_links`] at feature level 4.
 
-use super::command::LinkReport;
-use super::link::{ExternalOrderState, LinkCall, LinkState};
+use super::command::{LinkAttemptReport, LinkReport};
+use super::link::{ExternalOrderState, LinkAttempt, LinkCall, LinkState};
 use super::state::PROVIDER_REF_CHARS_MAX;
 use super::{compare, level4_links};
 use crate::draft::Draft;
@@ -37,6 +37,32 @@ impl Rule for LinkReport {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        self.apply(draft, None)
+    }
+}
+
+impl Rule for LinkAttemptReport {
+    const SINCE: Level = Feature::PaymentGrace.level();
+
+    fn needs(&self) -> Needs {
+        self.report.needs()
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        self.report.touches()
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        self.report.sealed()
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+        self.report.apply(draft, Some(self.attempt))
+    }
+}
+
+impl LinkReport {
+    fn apply(&self, draft: &mut Draft<'_>, attempt: Option<LinkAttempt>) -> Result<Done, Refusal> {
         let ExternalOrderState { reference, number, shop, .. } = &self.seen;
         let fits = |text: &String| text.chars().count() <= PROVIDER_REF_CHARS_MAX;
         let has_room = self.url.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
@@ -49,7 +75,7 @@ impl Rule for LinkReport {
         let external = order.payment.extra.external.clone();
         let external = external.ok_or_else(|| field::invalid("/order", "invalid"))?;
         if draft.has(Feature::ComparedStates) {
-            return compare::apply(draft, order, self).map(done);
+            return compare::apply(draft, order, self, attempt).map(done);
         }
         level4_links::apply(draft, order, external, self)
     }

@@ -7,7 +7,7 @@
 use std::ops::RangeInclusive;
 
 use super::facts::Review;
-use super::link::{Ending, LinkState, Mismatch, PaymentLink, Phase};
+use super::link::{Ending, LinkAttempt, LinkState, Mismatch, PaymentLink, Phase};
 use crate::order::row::{Order, Status};
 use crate::seeded::orders as seeded;
 
@@ -48,7 +48,7 @@ pub fn stays_open_for_transfer(order: &Order, number: u32, transfer_ms: Option<i
         None => true,
         Some(ending) => ending == Ending::Unpaid && transfer_ms.is_some() && !was_held,
     };
-    let is_last = usize::try_from(number) == Ok(external.links.len());
+    let is_last = number == external.last_number();
     let was_offered = external.link(number).is_some_and(|it| it.url.is_some());
     order.status == Status::PaymentPending && has_time && is_last && was_offered
 }
@@ -59,8 +59,10 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
     let links = order.payment.extra.external.iter().flat_map(|it| (1..).zip(&it.links));
     links.filter_map(|(number, link)| {
         let seen = link.seen.as_ref()?;
+        let attempt = order.payment.attempt_at(number);
         let review = match (link.phase, seen.state) {
             (Phase::Paid, LinkState::Closed) if order.status.is_sold() => Review::ClosedElsewhere,
+            _ if attempt == Some(LinkAttempt::Interrupted) => Review::PaymentInterrupted,
             (_, LinkState::Closed) => return None,
             (Phase::Paid, LinkState::Open | LinkState::OnHold) => Review::UnpaidElsewhere,
             (phase, _) if phase.pays() && !has_right_total(order, number, seen.total) => {
@@ -68,6 +70,9 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
             }
             _ if order.payment.disputed_link() == Some(number) => Review::TotalDiffers,
             (phase, _) if phase.is_flagged() => Review::PaidLate,
+            (Phase::Offered, _) if attempt == Some(LinkAttempt::Authorized) => {
+                Review::AwaitingCapture
+            }
             _ => return None,
         };
         Some((Mismatch { link: number, review, total: seen.total }, link))
@@ -85,17 +90,18 @@ fn old_address(order: &Order) -> Option<Mismatch> {
 
 /// Records that the order's address has changed, so that all its links so far have an old one.
 pub(crate) fn after_new_address(order: &mut Order) {
-    let links = order.payment.extra.external.as_ref().map_or(0, |it| it.links.len());
-    order.payment.extra.comparison.get_or_insert_default().last_link_with_old_address =
-        u32::try_from(links).unwrap_or(u32::MAX);
+    let last = order.payment.extra.external.as_ref().map_or(0, |it| it.last_number());
+    order.payment.extra.comparison.get_or_insert_default().last_link_with_old_address = last;
 }
 
 /// Returns the most serious difference between the two shops that staff have not accepted yet. A
-/// difference in the link that paid for the order ranks above a late payment at another link.
+/// difference in the link that paid for the order ranks above a late payment at another link, and that
+/// ranks above money which may or may not come.
 pub(super) fn open(order: &Order) -> Option<Mismatch> {
     let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
     let found = all(order).map(|(it, _)| it).chain(old_address(order));
-    found.filter(|it| !accepted.contains(it)).max_by_key(|it| it.review)
+    let is_certain = |it| !matches!(it, Review::AwaitingCapture | Review::PaymentInterrupted);
+    found.filter(|it| !accepted.contains(it)).max_by_key(|it| (is_certain(it.review), it.review))
 }
 
 /// Returns the staff review for the most serious unaccepted mismatch with the external shop, or
@@ -113,15 +119,19 @@ pub fn allows_cancellation(order: &Order) -> bool {
 /// Returns whether staff may accept this mismatch with the external shop for good, by closing its
 /// review. If not, the review reopens for as long as the shops differ, because the units would stay
 /// unsold or could be shipped twice. A late payment can be accepted only once it has shipped, and a
-/// link that was closed there only if the order is confirmed. A different address or total, or a
-/// link that is unpaid there, can always be accepted.
+/// link that was closed there only if the order is confirmed. Every other mismatch with the
+/// external shop can always be accepted.
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
         // The goods have left, so they can only be written off.
         Review::PaidLate => link.and_then(PaymentLink::state) == Some(LinkState::Fulfilled),
         Review::ClosedElsewhere => order.status == Status::Confirmed,
-        Review::AddressDiffers | Review::TotalDiffers | Review::UnpaidElsewhere => true,
+        Review::AddressDiffers
+        | Review::TotalDiffers
+        | Review::UnpaidElsewhere
+        | Review::AwaitingCapture
+        | Review::PaymentInterrupted => true,
         Review::RefundFailed | Review::RefundedAtProvider | Review::Disputed => false,
     }
 }

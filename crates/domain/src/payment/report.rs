@@ -5,6 +5,7 @@ use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};
 use super::events::publish;
 use super::facts::{Charge, Dispute, DisputeStatus, Review};
+use super::grace;
 use super::refunds::{self, REPORTED_MAX};
 use super::row::{PaymentStatus, Provider};
 use super::settle::{CODE_CHARS_MAX, capture, put_if_changed};
@@ -30,8 +31,18 @@ impl Rule for PaymentReport {
     const SINCE: Level = Level::SECOND;
 
     fn since(&self) -> Level {
-        let is_canceled = matches!(self.report, ProviderReport::Canceled { .. });
-        Feature::ProviderIncidents.level_if(is_canceled).max(Self::SINCE)
+        match self.report {
+            ProviderReport::Canceled { .. } => Feature::ProviderIncidents.level(),
+            ProviderReport::UnderWay => Feature::PaymentGrace.level(),
+            ProviderReport::Outdated { .. } => Feature::ProviderSetup.level(),
+            ProviderReport::News
+            | ProviderReport::Authorized { .. }
+            | ProviderReport::NotAttempted { .. }
+            | ProviderReport::Unpayable(_)
+            | ProviderReport::RefundRefused { .. }
+            | ProviderReport::Charges(_)
+            | ProviderReport::Checked { .. } => Self::SINCE,
+        }
     }
 
     fn needs(&self) -> Needs {
@@ -61,6 +72,12 @@ impl Rule for PaymentReport {
                     && let Some(method) = &mut order.payment.method
                 {
                     (method.reference, method.client_secret) = (None, None);
+                }
+            }
+            ProviderReport::UnderWay => grace::give_at_final_lookup(draft, &mut order),
+            ProviderReport::Outdated { reference } => {
+                if order.unused_reference(provider) == Some(reference) {
+                    state::discard_method(&mut order.payment)?;
                 }
             }
             ProviderReport::NotAttempted { attempt } => {
@@ -113,13 +130,16 @@ fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
     let amount = |amount: i64| field::require(amount > 0, "/amount", "out_of_range");
     let charges = match report {
         ProviderReport::Charges(charges) | ProviderReport::Checked { charges, .. } => charges,
-        ProviderReport::Authorized { reference } | ProviderReport::Canceled { reference } => {
+        ProviderReport::Authorized { reference }
+        | ProviderReport::Canceled { reference }
+        | ProviderReport::Outdated { reference } => {
             return name(reference);
         }
         ProviderReport::RefundRefused { code, .. } => {
             return field::text("/code", code, CODE_CHARS_MAX);
         }
         ProviderReport::News
+        | ProviderReport::UnderWay
         | ProviderReport::NotAttempted { .. }
         | ProviderReport::Unpayable(_) => return Ok(()),
     };

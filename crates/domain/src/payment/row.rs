@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::balance::Balance;
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
+use super::grace::Grace;
 use super::link::{Comparison, Ending, External, LinkCall};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
@@ -196,6 +197,8 @@ optional_fields! {
         /// The position of the capture that holds a surplus from `settlements`, until a refund by staff
         /// has stood for it. From level 6 on.
         pub surplus: Option<u32>,
+        /// The extra time that the buyer has been given. From level 6 on.
+        pub grace: Option<Box<Grace>>,
     }
 }
 

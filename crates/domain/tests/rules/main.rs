@@ -23,6 +23,7 @@ mod hosts;
 mod invariants;
 mod kept_places;
 mod keyring;
+mod link_waits;
 mod mail_cap;
 mod mailings;
 mod mixed;

@@ -200,6 +200,7 @@ word-void = Void
 word-refund = Refund
 word-toss = Pay with Toss Payments
 word-stripe = Pay by card
+word-stripe-automatic = Pay online
 
 ## Events
 
@@ -263,9 +264,9 @@ word-dispute-lost = Dispute lost
 word-amount_too_small = One way to pay is not offered, because the amount is too small for it.
 word-amount_too_large = One way to pay is not offered, because the amount is too large for it.
 word-currency_not_supported = One way to pay is not offered, because it lacks this currency.
-word-decline-card_declined = The card issuer did not approve it.
+word-decline-card_declined = Your bank or payment service did not approve it.
 word-decline-reject_card_company = The card issuer did not approve it.
-word-decline-insufficient_funds = The card's funds or limit do not cover it.
+word-decline-insufficient_funds = Your funds or your limit do not cover it.
 word-decline-reject_card_payment = The card's funds or limit do not cover it.
 word-decline-expired_card = The card has expired.
 word-decline-invalid_card_expiration = Check the card's expiry date.
@@ -273,7 +274,7 @@ word-decline-incorrect_cvc = The security code is wrong.
 word-decline-incorrect_number = The card number is wrong.
 word-decline-invalid_card_number = The card number is wrong.
 word-decline-action_required = The payment form was not completed.
-word-decline-authentication_required = The card could not be authenticated.
+word-decline-authentication_required = It was not authorised.
 word-decline-authentication_expired = The authentication has expired.
 word-decline-pay_process_canceled = You canceled it.
 word-decline-pay_process_aborted = The payment provider stopped it.

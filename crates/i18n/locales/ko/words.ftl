@@ -198,6 +198,7 @@ word-void = 승인 취소
 word-refund = 환불
 word-toss = 토스페이먼츠로 결제
 word-stripe = 카드로 결제
+word-stripe-automatic = 온라인으로 결제
 
 ## Events
 
@@ -261,7 +262,7 @@ word-dispute-lost = 이의 제기 패소
 word-amount_too_small = 금액이 너무 적어 일부 결제 수단을 사용할 수 없습니다.
 word-amount_too_large = 금액이 너무 커서 일부 결제 수단을 사용할 수 없습니다.
 word-currency_not_supported = 이 통화로는 일부 결제 수단을 사용할 수 없습니다.
-word-decline-card_declined = 카드사가 승인하지 않았습니다.
+word-decline-card_declined = 금융사 또는 결제 서비스가 승인하지 않았습니다.
 word-decline-reject_card_company = 카드사가 승인하지 않았습니다.
 word-decline-insufficient_funds = 잔액이나 한도가 부족합니다.
 word-decline-reject_card_payment = 잔액이나 한도가 부족합니다.
@@ -271,7 +272,7 @@ word-decline-incorrect_cvc = 보안 코드가 올바르지 않습니다.
 word-decline-incorrect_number = 카드 번호가 올바르지 않습니다.
 word-decline-invalid_card_number = 카드 번호가 올바르지 않습니다.
 word-decline-action_required = 결제 창에서 결제를 마치지 않았습니다.
-word-decline-authentication_required = 카드 인증에 실패했습니다.
+word-decline-authentication_required = 결제 인증이 완료되지 않았습니다.
 word-decline-authentication_expired = 카드 인증이 만료되었습니다.
 word-decline-pay_process_canceled = 결제를 취소했습니다.
 word-decline-pay_process_aborted = 결제사가 결제를 중단했습니다.

@@ -19,7 +19,9 @@ use super::Connections;
 use crate::backup::{BucketLogin, Contents};
 use crate::mail::RelayLogin;
 use crate::outbound::check::{Invalid, TestFailure};
-use crate::payment::connection::{ProviderKeys, find_orders, is_open, is_refundable, reference};
+use crate::payment::connection::{
+    Account, ProviderKeys, find_orders, is_open, is_refundable, reference,
+};
 
 /// The most bytes of a field other than the authorities.
 const FIELD_BYTES_MAX: usize = 1024;
@@ -84,7 +86,10 @@ impl Connections {
             let before = row.map(|row| self.open(&row)).unwrap_or_default();
             let keys = changed_keys(provider, before, change, self.node.log_time())?;
             let may_differ = change.new_account == Some(true);
-            let left_behind = self.test_keys(provider, &keys, since, may_differ).await?;
+            let account = self.providers.account_of(provider, &keys)?;
+            let left_behind = self.test_keys((provider, &account), since, may_differ).await?;
+            let tested = self.providers.test_payment(&self.node, (provider, &account)).await;
+            warnings = tested.map_err(ChangeError::Failed)?;
             (serde_json::to_vec(&keys), left_behind)
         } else if service == Service::Backup {
             let before = row.map(|row| self.open(&row)).unwrap_or_default();
@@ -154,16 +159,14 @@ impl Connections {
     /// number of refundable payments that they cannot reach.
     async fn test_keys(
         &self,
-        provider: Provider,
-        keys: &ProviderKeys,
+        (provider, account): (Provider, &Account),
         since: Millis,
         may_differ: bool,
     ) -> Result<Option<usize>, ChangeError> {
-        let account = self.providers.account_of(provider, keys)?;
         let (_, newest) =
             find_orders(&self.node, since, 1, |order| reference(order, provider).is_some()).await?;
         let name = newest.as_deref().and_then(|order| reference(order, provider));
-        let is_found = self.providers.test((provider, &account), name).await;
+        let is_found = self.providers.test_lookup((provider, account), name).await;
         match (is_found.map_err(ChangeError::Failed)?, &newest) {
             (true, _) | (_, None) => Ok(may_differ.then_some(0)),
             (false, Some(order)) if !may_differ => {
@@ -201,6 +204,7 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
         ("/api_url", is_provider, change.api_url.as_deref()),
         ("/new_account", is_provider, present(change.new_account.is_some())),
         ("/webhook_secret", is_stripe, change.webhook_secret.as_ref().map(AsRef::as_ref)),
+        ("/methods", is_stripe, change.methods.as_deref()),
         ("/bucket_url", is_bucket, change.bucket_url.as_deref()),
         ("/region", is_bucket, change.region.as_deref()),
         ("/key_id", is_bucket, change.key_id.as_deref()),
@@ -261,6 +265,11 @@ fn changed_keys(
     if let Some(text) = &change.webhook_secret {
         keys.set_webhook_secret(key("/webhook_secret", text.as_ref())?, now);
     }
+    // The default is stored as in earlier releases.
+    set(
+        &mut keys.methods,
+        change.methods.as_deref().map(|it| if it.trim() == "card" { "" } else { it }),
+    );
     set(&mut keys.url, change.api_url.as_deref());
     Ok(keys)
 }

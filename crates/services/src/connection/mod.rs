@@ -155,7 +155,7 @@ impl Connections {
             None if service == Service::Backup => self.backups.bucket_failure(),
             None => mail::alarms::held(rows, now),
         });
-        let row = rows.get::<Connection>(service.number());
+        let (row, is_set) = (rows.get::<Connection>(service.number()), in_use.is_some());
         ConnectionBody {
             object: "connection".into(),
             name: service.as_str().into(),
@@ -166,6 +166,8 @@ impl Connections {
             },
             source: in_use.as_ref().map(|(source, _)| source.word().into()),
             summary: in_use.map(|(_, summary)| summary),
+            methods: (service == Service::Stripe && is_set)
+                .then(|| self.providers.stripe_methods().to_string()),
             problem,
             stored_at: row.map(|row| rfc3339::format(row.row.updated.now)),
             unrefundable_payments: None,
@@ -173,21 +175,40 @@ impl Connections {
         }
     }
 
-    /// Tests a service by contacting it with the settings that this node currently uses. Fails with
-    /// `not_configured` if there are none.
-    pub async fn test(&self, service: Service) -> Result<(), TestFailure> {
+    /// Tests a service by contacting it with the settings that this node currently uses, and returns
+    /// any warnings. Fails with `not_configured` if there are no settings.
+    pub async fn test(&self, service: Service) -> Result<Vec<String>, TestFailure> {
         let name = service.as_str();
         let detail = format!("{name} is not set: run `firstcome connection set {name}`");
         let unset = TestFailure { code: "not_configured", detail };
         match service.provider() {
             Some(provider) => {
                 let account = self.providers.account(provider).ok_or(unset)?;
-                self.providers.test((provider, &account), None).await.map(drop)
+                self.providers.test_lookup((provider, &account), None).await?;
+                return self
+                    .providers
+                    .test_payment_and_webhook(&self.node, (provider, &account))
+                    .await;
             }
-            None if service == Service::Backup => self.backups.test_bucket().await.ok_or(unset)?,
-            None if self.in_use(service).is_none() => Err(unset),
-            None => self.mailer.route().test().await,
+            None if service == Service::Backup => {
+                self.backups.test_bucket().await.ok_or(unset)??;
+            }
+            None if self.in_use(service).is_none() => return Err(unset),
+            None => self.mailer.route().test().await?,
         }
+        Ok(Vec::new())
+    }
+
+    /// Tests a connection again after it was stored, because the nodes accept its webhook only now.
+    /// Returns the warnings of that test, or `None` if there is no webhook to test or the test failed.
+    pub async fn test_stored(&self, service: Service) -> Option<Vec<String>> {
+        let provider = service.provider().filter(|it| !self.providers.is_configured(*it))?;
+        if !self.providers.can_test_webhook(&self.node, provider) {
+            return None;
+        }
+        // The event may reach any node, so the others need time to follow the change.
+        tokio::time::sleep(4 * PERIOD).await;
+        self.test(service).await.ok()
     }
 }
 

@@ -7,7 +7,7 @@ use firstcome_domain::payment::Provider;
 use firstcome_i18n::Locale;
 use firstcome_storage::query::{Attention, Direction, OrderFilter, Page, ReadView};
 
-use super::incidents::{KEY, current, sentence};
+use super::incidents::{KEY, WEBHOOK, current, sentence};
 
 /// How long a provider is not offered after it has refused the account. Then a buyer may try again.
 const UNAVAILABLE_MS: i64 = 60_000;
@@ -61,7 +61,7 @@ pub fn provider(rows: &ReadView, now: Millis) -> Option<String> {
 /// that is `None`.
 pub(crate) fn of_provider(rows: &ReadView, only: Option<Provider>, now: Millis) -> Option<String> {
     let mut all = current(rows, now);
-    all.retain(|(_, it)| only.is_none_or(|only| it.provider == only));
+    all.retain(|(_, it)| it.subject != WEBHOOK && only.is_none_or(|only| it.provider == only));
     let all: Vec<_> = all.iter().map(|(_, it)| sentence(it)).collect();
     (!all.is_empty()).then(|| all.join("; "))
 }

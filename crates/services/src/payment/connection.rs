@@ -1,10 +1,10 @@
-//! A provider as a connection of the cluster: its keys, their test, and the payments that depend on them.
+//! A provider as a connection of the cluster: its keys, and the payments that depend on them.
 
 use std::sync::Arc;
 
 use firstcome_domain::Millis;
 use firstcome_domain::order::{Order, Status};
-use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_domain::payment::Provider;
 use firstcome_raft::{Failure, Node};
 use firstcome_storage::query::{Direction, OrderFilter};
 use serde::{Deserialize, Serialize};
@@ -12,13 +12,11 @@ use zeroize::Zeroizing;
 
 use super::Providers;
 use super::external::OtherShop;
-use super::external::driver::{CheckoutReport, SampleSale};
-use super::gateway::{CallError, Gateway};
-use super::options::ExternalOptions;
-use super::options::{PaymentSetupError, ProviderUrl};
+use super::gateway::Gateway;
+use super::options::{ExternalOptions, PaymentSetupError, ProviderUrl, StripeMethods};
 use super::stripe::Stripe;
 use super::toss::Toss;
-use crate::outbound::check::{Invalid, TestFailure};
+use crate::outbound::check::Invalid;
 
 /// How long the previous webhook secret is still accepted: for as long as Stripe retries an event.
 const FORMER_SECRET_MS: i64 = 3 * 24 * 3_600_000;
@@ -37,6 +35,9 @@ pub(crate) struct ProviderKeys {
     pub(crate) webhook_secret: String,
     /// For the other shop: its driver.
     pub(crate) kind: String,
+    /// For Stripe: `automatic`, or empty for cards only. From level 6 on.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) methods: String,
     /// Earlier webhook secrets, as `(expiry, secret)`.
     former_webhook_secrets: Vec<(Millis, String)>,
 }
@@ -78,23 +79,6 @@ impl Account {
 }
 
 impl Providers {
-    /// Tests whether buyers could pay for a sale in the connected external shop, and reports each
-    /// problem. If `sale.makes_order` is set, this may create a test order there and remove or
-    /// close it again. Fails if no shop is connected, or it gives no usable answer.
-    pub async fn test_checkout(&self, sale: &SampleSale) -> Result<CheckoutReport, TestFailure> {
-        let link = self.link(Provider::External);
-        let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();
-        let shop = link
-            .account()
-            .and_then(|it| it.other_shop)
-            .ok_or(TestFailure { code: "not_configured", detail })?;
-        let tested = shop.test_sale(&link.limiter.permit(CallKind::Lookup), sale).await;
-        tested.map_err(|CallError { code, .. }| {
-            let otherwise = || format!("The other shop gave no usable answer ({code})");
-            TestFailure { code, detail: shop.remedy(code).unwrap_or_else(otherwise) + "." }
-        })
-    }
-
     /// Validates a provider's keys without calling it, and builds the account that uses them.
     pub(crate) fn account_of(
         &self,
@@ -127,38 +111,15 @@ impl Providers {
         let secrets = secrets.filter(|(_, it)| !it.is_empty());
         let gateway: Arc<dyn Gateway> = if is_stripe {
             let secrets = secrets.map(|(until, it)| (until, Zeroizing::new(it))).collect();
-            Arc::new(Stripe::of(&url, secret_key, client_key, secrets).map_err(invalid)?)
+            let methods = match keys.methods.as_str() {
+                "" => StripeMethods::Card,
+                word => word.parse().map_err(|why| Invalid::new("/methods", &why))?,
+            };
+            Arc::new(Stripe::of(&url, secret_key, client_key, secrets, methods).map_err(invalid)?)
         } else {
             Arc::new(Toss::of(&url, secret_key, client_key).map_err(invalid)?)
         };
         Ok(Account { gateway, client_key: client_key.clone(), other_shop: None })
-    }
-
-    /// Tests an account's keys by looking up `payment`, or a dummy id if that is `None`. Returns
-    /// whether the provider has the payment. The error includes a remedy. For an external shop,
-    /// only the connection is tested, and success gives `true`.
-    pub(crate) async fn test(
-        &self,
-        (provider, account): (Provider, &Account),
-        payment: Option<&str>,
-    ) -> Result<bool, TestFailure> {
-        let permit = self.link(provider).limiter.permit(CallKind::Lookup);
-        account.gateway.has_payment(&permit, payment).await.map_err(|error| {
-            if let Some(detail) = account.other_shop.as_ref().and_then(|it| it.remedy(error.code)) {
-                return TestFailure { code: error.code, detail };
-            }
-            let remedy = match error.code {
-                "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",
-                "permission_missing" => {
-                    "does not let this key read payments: give it that permission"
-                }
-                "connect_failed" | "connect_timeout" | "tls_failed" => {
-                    "cannot be reached from this node: check its firewall, DNS and ca-certificates"
-                }
-                _ => "gave no usable answer: try again later",
-            };
-            TestFailure { code: error.code, detail: format!("{} {remedy}", provider.as_str()) }
-        })
     }
 }
 

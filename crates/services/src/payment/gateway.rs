@@ -8,6 +8,7 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
+use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
 use firstcome_domain::effect::{Effect, Work};
@@ -22,6 +23,7 @@ use zeroize::Zeroizing;
 use super::callback::{Callback, CallbackError, Claim};
 use super::incidents::Notes;
 use super::limiter::{Limiter, Permit};
+use crate::outbound::check::TestFailure;
 
 /// A provider's answer, or why there is no usable one.
 pub(super) type Response<'a, T> = BoxFuture<'a, Result<T, CallError>>;
@@ -39,6 +41,26 @@ pub(super) trait Gateway: Send + Sync {
     /// Returns the data that the buyer's browser needs to pay for the order with this provider, or
     /// `None` if there is none.
     fn checkout(&self, order: &Order) -> Option<Checkout>;
+
+    /// Returns whether buyers are offered other ways to pay than cards. Those need the delivery address.
+    fn offers_other_methods(&self) -> bool {
+        false
+    }
+
+    /// Returns whether the provider signs its callbacks, and this account has no secret to verify them.
+    fn lacks_webhook_secret(&self) -> bool {
+        false
+    }
+
+    /// Tests the keys with a payment that moves no money, in `_currency` if the provider takes it. Returns
+    /// warnings about what works only in part. The default implementation does nothing.
+    fn test_payment<'a>(
+        &'a self,
+        _: &'a Permit<'a>,
+        _currency: Option<Currency>,
+    ) -> BoxFuture<'a, Result<Vec<String>, TestFailure>> {
+        Box::pin(ready(Ok(Vec::new())))
+    }
 
     /// Verifies a callback's signature. Returns `true` for a provider that does not sign callbacks.
     fn is_authentic(&self, _: &HeaderMap, _body: &[u8], _now: Millis) -> bool {
@@ -70,13 +92,8 @@ pub(super) trait Gateway: Send + Sync {
     }
 
     /// Creates the object that some providers need before the buyer can pay, such as a Stripe
-    /// `PaymentIntent`. `_email` is the address for the receipt. The default implementation fails
-    /// with `not_supported`.
-    fn create<'a>(
-        &'a self,
-        _: &'a ProviderRequest<'a>,
-        _email: Option<&'a str>,
-    ) -> Response<'a, Created> {
+    /// `PaymentIntent`. The default implementation fails with `not_supported`.
+    fn create<'a>(&'a self, _: &'a ProviderRequest<'a>, _: Buyer) -> Response<'a, Created> {
         Box::pin(ready(Err(CallError::refused("not_supported"))))
     }
 
@@ -138,6 +155,14 @@ pub(super) struct ProviderRequest<'a> {
     pub(super) shop: &'a str,
     /// Checks, each time it is called, whether the order still holds its units for long enough.
     pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
+}
+
+/// The details of a buyer that a provider may be sent.
+#[derive(Default)]
+pub(super) struct Buyer {
+    pub(super) email: Option<String>,
+    pub(super) address: Option<DeliveryAddress>,
+    pub(super) language: Option<String>,
 }
 
 /// The code of a confirmation that was answered and took no money.
@@ -245,6 +270,8 @@ pub(super) struct PaymentState {
     pub(super) attempt: Progress,
     /// Whether an attempt may still take money without another call of ours.
     pub(super) is_open: bool,
+    /// Whether the buyer has begun to pay, and is at their bank or in a wallet.
+    pub(super) is_under_way: bool,
 }
 
 /// The result of asking for a refund.

@@ -12,6 +12,7 @@ use http_body_util::{BodyExt as _, Full, Limited};
 use serde::de::DeserializeOwned;
 use tokio_rustls::TlsConnector;
 
+use super::explanation;
 use super::gateway::{CallError, Failure};
 use super::incidents::{KEY, Notes, REPLY};
 use super::limiter::Permit;
@@ -77,11 +78,6 @@ impl<'a> Outgoing<'a> {
             content,
             is_wanted: None,
         }
-    }
-
-    /// Sets the request's HTTP method.
-    pub(super) fn by(self, method: Method) -> Self {
-        Self { method, ..self }
     }
 
     /// Sets extra headers for the request, replacing any that an earlier call has set.
@@ -202,8 +198,9 @@ impl HttpClient {
     }
 
     /// Waits for the rate limiter, then sends a request to the provider. A 429 is an error, and
-    /// lowers the endpoint's rate. Any other status is returned as a reply. Successes and a
-    /// rejected key are noted for the provider's incident reports.
+    /// any other status is returned as a reply. A 429 or a 503 lowers the endpoint's rate. Successes
+    /// and a rejected key are noted for the provider's incident reports, and the explanation of a
+    /// failure is kept in `permit`.
     pub(super) async fn send(
         &self,
         permit: &Permit<'_>,
@@ -212,6 +209,7 @@ impl HttpClient {
         let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
         let (was_keyed, is_wanted) = (outgoing.key.is_some(), outgoing.is_wanted);
         let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
+        permit.set_explanation(None);
         permit.turn(endpoint).await;
         if is_wanted.is_some_and(|is_wanted| !is_wanted()) {
             return Err(CallError { code: "hold_ending", kind: Failure::Busy(None) });
@@ -242,8 +240,14 @@ impl HttpClient {
         };
         let reply = tokio::time::timeout(permit.response_timeout(), exchange).await;
         let reply = reply.unwrap_or(Err(unknown("timeout")))?;
-        if reply.status == StatusCode::TOO_MANY_REQUESTS {
+        if !reply.status.is_success() {
+            let body = serde_json::from_slice(&reply.body).unwrap_or_default();
+            permit.set_explanation(explanation::of(&body));
+        }
+        if matches!(reply.status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE) {
             permit.slow_down(endpoint, reply.retry_after);
+        }
+        if reply.status == StatusCode::TOO_MANY_REQUESTS {
             return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
         }
         match reply.status.as_u16() {
@@ -251,7 +255,7 @@ impl HttpClient {
                 self.notes.worked(KEY);
                 self.notes.worked(endpoint);
             }
-            401 => self.notes.failed(KEY, "secret_key_refused"),
+            401 => self.notes.refused(KEY, "secret_key_refused", permit),
             400.. => {}
             other => self.notes.failed(REPLY, &format!("http_{other}")),
         }

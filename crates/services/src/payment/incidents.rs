@@ -14,6 +14,7 @@ use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
 
 use super::Providers;
+use super::limiter::Permit;
 
 /// The subjects of incidents. Any other subject names an endpoint that refuses the account.
 pub(super) const KEY: &str = "key";
@@ -23,7 +24,10 @@ pub(super) const THIN_SIGNATURE: &str = "thin_signature";
 pub(super) const EVENT: &str = "event";
 pub(super) const REPLY: &str = "reply";
 pub(super) const STATUS: &str = "status";
+/// The event of a connection's test has not arrived. This is advice, and raises no alarm.
+pub(super) const WEBHOOK: &str = "webhook";
 /// These are about the other shop.
+pub(super) const WAIT: &str = "wait";
 pub(super) const REACH: &str = "reach";
 pub(super) const SKU: &str = "sku";
 pub(super) const TOTAL: &str = "total";
@@ -46,6 +50,13 @@ impl Notes {
         self.0.lock().insert(subject, Some(plain_code(code)));
     }
 
+    /// Records a failure with this code, and with the provider's explanation of the last request of the call
+    /// that holds `permit`.
+    pub(super) fn refused(&self, subject: &'static str, code: &str, permit: &Permit<'_>) {
+        let words = permit.explanation().map(|it| format!(": {it}")).unwrap_or_default();
+        self.0.lock().insert(subject, Some(plain_code(code) + &words));
+    }
+
     /// Records a success as the latest result for `subject`, which will end its incident.
     pub(super) fn worked(&self, subject: &'static str) {
         self.0.lock().insert(subject, None);
@@ -54,16 +65,15 @@ impl Notes {
 
 /// Returns the unexpired incidents of payment providers, each with the time of its last report.
 /// They expire after a day, but after an hour for an unexpected event or status, whose end nothing
-/// signals, and after five minutes for checkout faults that recur while a buyer waits.
+/// signals, and after five minutes for checkout faults that recur while a buyer waits. A missing
+/// webhook never expires.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
-    all.retain(|(at, it)| {
-        now < at.plus(match &*it.subject {
-            // They are repeated for as long as a buyer waits.
-            SKU | TOTAL | REFUSAL | VERSION => HOUR_MS / 12,
-            EVENT | STATUS => HOUR_MS,
-            _ => 24 * HOUR_MS,
-        })
+    all.retain(|(at, it)| match &*it.subject {
+        WEBHOOK => true,
+        SKU | TOTAL | REFUSAL | VERSION | WAIT => now < at.plus(HOUR_MS / 12),
+        EVENT | STATUS => now < at.plus(HOUR_MS),
+        _ => now < at.plus(24 * HOUR_MS),
     });
     all
 }
@@ -91,15 +101,19 @@ pub(super) async fn record_notes(node: &Node, providers: &Providers) {
 /// Logs a provider incident and stores it in the cluster, or clears it if the report has no code.
 /// Skips a report that changes nothing or was stored recently. Returns `None` if it failed and must
 /// be retried.
-async fn record(node: &Node, report: IncidentReport) -> Option<()> {
+async fn record(node: &Node, mut report: IncidentReport) -> Option<()> {
     let now = node.log_time();
     let (level, all) = node.read(|rows| (rows.level(), current(rows, now))).ok()?;
+    let whole = sentence(&report);
+    report.code = report.code.map(|it| {
+        it.chars().take(IncidentReport::chars_max(level)).collect::<String>().trim_end().to_owned()
+    });
     let known =
         all.iter().find(|(_, it)| (it.provider, &it.subject) == (report.provider, &report.subject));
     match (&report.code, known) {
         (None, None) => return Some(()),
         (Some(_), Some((at, it))) if *it == report && now < at.plus(REFRESH_MS) => return Some(()),
-        (Some(_), _) => tracing::error!("{}", sentence(&report)),
+        (Some(_), _) => tracing::error!("{whole}"),
         (None, Some(_)) => {}
     }
     if level.has(Feature::ProviderIncidents) {
@@ -120,6 +134,9 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
             "the signatures of {name}'s webhooks ({code}) do not match its connection or payments.{name}.webhook_secret_file"
         ),
         REACH => format!("the other shop does not answer ({code})"),
+        WAIT => format!(
+            "buyers have waited for minutes for their links to the other shop ({code}): if it is not overloaded, raise payments.external.concurrency, and leave payments.external.rate at 0"
+        ),
         SKU => format!(
             "the other shop has no product, several, or only a parent product for a SKU ({code}): run `firstcome sale test-checkout`"
         ),
@@ -128,7 +145,7 @@ pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentRepo
         ),
         REFUSAL => format!("the other shop refuses a request ({code})"),
         WRITE => format!(
-            "the other shop lets its key read, but not write ({code}): give the key read/write access"
+            "the other shop lets its key read, but not write ({code}): give the key read/write access, and let any firewall pass its POST requests"
         ),
         VERSION => format!("the other shop needs WooCommerce 9.9 or later ({code}): update it"),
         EVENT => format!("{name} sent a webhook event that cannot be read ({code})"),

@@ -2,7 +2,7 @@
 //!
 //! The rows say what a provider has to be asked ([`firstcome_domain::payment::Payment::next_call`]);
 //! the leader asks it ([`worker`]) and proposes what it said. A request handler may read from a
-//! provider, but never changes anything there.
+//! provider, but changes nothing there except for the payment or order of a test.
 //! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
 //! node or by another one, is the same call to the provider.
 //!
@@ -10,9 +10,10 @@
 //! - `external`: the seller's other shop
 //! - `options`, `credentials`: what the settings say, and the keys that they name
 //! - `connection`: keys that the cluster stores instead
+//! - `setup_test`: tests a connection by doing what a sale will do
 //! - `limiter`, `http`: rate limits, and the HTTP client
 //! - `callback`: which callbacks are worth a call
-//! - `incidents`, `alarms`: failures that an operator must know about
+//! - `incidents`, `explanation`, `alarms`: failures that an operator must know about
 //! - `worker`: what the leader does
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 //! - `unknown`: payments whose orders a restore has lost
@@ -21,6 +22,7 @@ pub mod alarms;
 mod callback;
 pub(crate) mod connection;
 mod credentials;
+mod explanation;
 mod external;
 mod gateway;
 mod http;
@@ -30,6 +32,7 @@ mod options;
 mod reconciler;
 mod sandbox;
 mod seeded;
+mod setup_test;
 mod stripe;
 mod toss;
 mod unknown;
@@ -57,8 +60,8 @@ pub use self::gateway::description;
 use self::gateway::{CallError, Checkout, Failure, Gateway};
 use self::limiter::Limiter;
 pub use self::options::{
-    ExternalKind, ExternalOptions, InvalidKind, InvalidUrl, PaymentOptions, PaymentSetupError,
-    ProviderLimits, ProviderUrl, StripeOptions, TossOptions,
+    ExternalKind, ExternalOptions, InvalidKind, InvalidMethods, InvalidUrl, PaymentOptions,
+    PaymentSetupError, ProviderLimits, ProviderUrl, StripeMethods, StripeOptions, TossOptions,
 };
 pub use self::reconciler::Reconciler;
 use self::sandbox::Sandbox;
@@ -167,6 +170,7 @@ impl Providers {
         let limiter = Limiter::new(options.stripe.limits, stripe::RESPONSE_TIMEOUT);
         let stripe = Channel::new(stripe, &options.stripe.client_key, limiter);
         let limiter = Limiter::new(options.external.limits, external::RESPONSE_TIMEOUT);
+        let limiter = limiter.resting_up_to(external::REST_MAX);
         let external = Channel::new(None::<OtherShop>, "", limiter);
         Self { options: options.clone(), links: [Channel::sandbox(), toss, stripe, external] }
     }
@@ -249,6 +253,12 @@ impl Providers {
             return Some(Unpayable::CurrencyNotSupported);
         }
         self.gateway(provider)?.refusal(total)
+    }
+
+    /// Returns which ways to pay Stripe offers to buyers.
+    pub fn stripe_methods(&self) -> StripeMethods {
+        let has_others = self.gateway(Provider::Stripe).is_some_and(|it| it.offers_other_methods());
+        if has_others { StripeMethods::Automatic } else { StripeMethods::Card }
     }
 
     /// Returns whether the provider creates an object for a payment before the buyer confirms it.

@@ -44,10 +44,43 @@ pub struct StripeOptions {
     pub client_key: String,
     /// Holds the secrets that callbacks are signed with, one per line.
     pub webhook_secret_file: String,
+    /// Which ways to pay buyers are offered.
+    pub methods: StripeMethods,
     /// Where its API is.
     pub url: ProviderUrl,
     /// How fast it is called.
     pub limits: ProviderLimits,
+}
+
+/// Which ways to pay Stripe offers to buyers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum StripeMethods {
+    /// Cards, also in wallets such as Apple Pay.
+    Card,
+    /// Every method of the seller's account that can hold money before it is captured.
+    Automatic,
+}
+
+/// Text that is not a [`StripeMethods`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("use card or automatic")]
+pub struct InvalidMethods;
+
+impl FromStr for StripeMethods {
+    type Err = InvalidMethods;
+
+    fn from_str(text: &str) -> Result<Self, InvalidMethods> {
+        [Self::Card, Self::Automatic]
+            .into_iter()
+            .find(|it| it.to_string() == text)
+            .ok_or(InvalidMethods)
+    }
+}
+
+impl fmt::Display for StripeMethods {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Self::Card { "card" } else { "automatic" })
+    }
 }
 
 /// The other shop: `payments.external.*`. Buyers can pay there once there is a secret.
@@ -67,7 +100,8 @@ pub struct ExternalOptions {
 
 impl Default for ExternalOptions {
     fn default() -> Self {
-        let limits = ProviderLimits { concurrency: 4, rate: 2, total_rate: 0 };
+        // Without a rate, the shop's response time sets the pace.
+        let limits = ProviderLimits { concurrency: 4, rate: 0, total_rate: 0 };
         let (url, secret_file, private_networks) = Default::default();
         Self { kind: ExternalKind::WooCommerce, url, secret_file, limits, private_networks }
     }
@@ -104,7 +138,7 @@ impl fmt::Display for ExternalKind {
     }
 }
 
-/// How fast a provider is called, at most. A 429 lowers the rate for a while.
+/// How fast a provider is called, at most. A 429 or a 503 lowers the rate for a while.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ProviderLimits {
     /// Calls in flight.
@@ -137,6 +171,7 @@ impl Default for PaymentOptions {
                 secret_file: String::new(),
                 client_key: String::new(),
                 webhook_secret_file: String::new(),
+                methods: StripeMethods::Card,
                 url: ProviderUrl(WebUrl::https("api.stripe.com")),
                 limits: ProviderLimits::STRIPE,
             },

@@ -61,8 +61,12 @@ impl Gateway for Sandbox {
             "unknown" | "late_webhook" => Err(TIMEOUT),
             _ => Ok(Vec::new()),
         };
-        let statement =
-            |charges| PaymentState { charges, attempt: Progress::Absent, is_open: false };
+        let statement = |charges| PaymentState {
+            charges,
+            attempt: Progress::Absent,
+            is_open: false,
+            is_under_way: false,
+        };
         Box::pin(ready(charges.map(statement)))
     }
 

@@ -46,7 +46,7 @@ fn finding(v: &Visit, it: &CheckoutFinding) -> Markup {
         (word(v, format!("finding-{}", it.code)))
         @if let Some(value) = &it.value { " " code { (value) } }
         @if let (Some(there), Some(here)) = (&it.total, &it.expected_total) {
-            " " (text!(v, "console-elsewhere-total", there = money(v, there), here = money(v, here)))
+            " " (text!(v, "console-finding-amounts", there = money(v, there), here = money(v, here)))
         }
     }
 }

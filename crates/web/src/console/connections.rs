@@ -37,6 +37,7 @@ fn item(v: &Visit, connection: &ConnectionBody) -> Markup {
         li id=(name) {
             h2 { (title) " " (badge(v, state)) }
             @if let Some(summary) = summary { p { samp { (summary) } } }
+            @if connection.methods.as_deref() == Some("automatic") { p { (text!(v, "console-connections-automatic")) } }
             @if let Some(problem) = problem { p.refused { (problem) } }
             @if source.as_deref() == Some("file") {
                 p.hint { (text!(v, "console-connections-in-file")) }

@@ -83,7 +83,11 @@ pub(super) async fn show(
         }
         @if let Some(it) = &order.payment.external {
             @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
-            @let state = if it.awaiting_transfer { "awaiting_transfer" } else if is_held_back(it) { "flagged" } else { it.state.as_str() };
+            @let state = match &it.hold {
+                Some(hold) => format!("hold-{hold}"),
+                None if is_held_back(it) => "flagged".to_owned(),
+                None => it.state.to_string(),
+            };
             p { (text!(v, "console-elsewhere", shop = shop, number = number, state = word(v, format!("link-{state}")))) }
             @if let Some(total) = it.total.as_ref().filter(|it| it.amount != order.total.amount) {
                 p { (text!(v, "console-elsewhere-total", there = money(v, total), here = money(v, &order.total))) }

@@ -1,4 +1,4 @@
-//! Paying: choose a provider, enter the card in the provider's own form, confirm.
+//! Paying: choose a provider, enter the details in the provider's own form, confirm.
 //!
 //! The checkout is the only page that loads another site's script, and only that of the provider
 //! that the buyer chose. The provider sends the buyer back with a `GET`, which moves no money: it
@@ -73,9 +73,11 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
     } else {
         text!(v, "checkout-pay-now-sandbox")
     };
+    let stripe =
+        if methods.iter().any(|it| it.methods.is_some()) { "stripe-automatic" } else { "stripe" };
     let buttons = html! {
         @if offers("toss") { (button("toss", "", &word(v, "toss"))) }
-        @if offers("stripe") { (button("stripe", "", &word(v, "stripe"))) }
+        @if offers("stripe") { (button("stripe", "", &word(v, stripe))) }
         @if offers("sandbox") {
             (button("sandbox", "ok", &sandbox))
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
@@ -114,7 +116,10 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
         return html! { p.refused role="alert" { (text!(v, "checkout-total-changed")) } };
     }
     if is_payable && v.query_param("notice").as_deref() == Some("no_link") {
-        return html! { p.refused role="alert" { (text!(v, "elsewhere-no-link")) } };
+        let has_failed = order.payment.external.as_ref().is_some_and(|it| it.link_failed);
+        return html! { p.refused role="alert" {
+            @if has_failed { (text!(v, "elsewhere-link-failed")) } @else { (text!(v, "elsewhere-no-link")) }
+        } };
     }
     let sent_back = v.query_param("code").filter(|_| is_payable);
     let declined = order.payment.decline_code.as_ref();
@@ -239,7 +244,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// payment. `key` is the idempotency key, so a reload is the same attempt. The form submits itself
 /// only if `key` is a valid payment pass, which a stranger cannot forge.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
-    if v.query_param("redirect_status").is_some_and(|status| status == "failed") {
+    if v.query_param("redirect_status")
+        .is_some_and(|status| status == "failed" || status == "canceled")
+    {
         // Stripe returns failed payments here too. Confirming one would only use up an attempt.
         return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }

@@ -5,7 +5,6 @@ use firstcome_domain::Action;
 /// Returns whether a history issues this kind of command. The `match` has no wildcard, so a new command
 /// does not compile until it is generated or excluded here. A test checks that the rules accept each
 /// issued kind at least once.
-#[expect(clippy::match_same_arms, reason = "each group of excluded commands has its own reason")]
 pub const fn is_issued(action: &Action) -> bool {
     match action {
         Action::ProductUpdate(_)
@@ -54,6 +53,7 @@ pub const fn is_issued(action: &Action) -> bool {
         | Action::WithdrawalDecide(_)
         | Action::OrdersAcknowledge(_)
         | Action::LinkReport(_)
+        | Action::LinkAttemptReport(_)
         | Action::TransferAdd(_)
         | Action::TransferReverse(_)
         | Action::TransferWaive(_)

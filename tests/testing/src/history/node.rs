@@ -7,7 +7,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus,
 };
-use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
+use firstcome_domain::payment::link::{ExternalOrderState, LinkAttempt, LinkCall, LinkState};
 use firstcome_domain::payment::{Call, Provider, refunds};
 use firstcome_domain::value::Sealed;
 
@@ -57,6 +57,7 @@ impl History {
                 client_secret: None,
             }),
             Some(Call::Void) => said(Settlement::Voided),
+            Some(Call::Check { .. }) if self.chance(40) => reported(ProviderReport::UnderWay),
             Some(Call::Confirm { .. } | Call::Lookup) if self.chance(30) => {
                 let declined = Settlement::Declined {
                     attempt,
@@ -126,6 +127,7 @@ impl History {
         use LinkState::{Closed, Fulfilled, OnHold, Open, Paid};
         let state = match call {
             LinkCall::Open => Open,
+            LinkCall::Close if self.chance(30) => self.pick(&[Open, OnHold]),
             LinkCall::Close | LinkCall::LastRead => self.pick(&[Closed, Closed, Closed, Paid]),
             _ => self.pick(&[Open, Paid, Paid, Fulfilled, OnHold, Closed]),
         };
@@ -138,6 +140,14 @@ impl History {
             shop: None,
         };
         let url = (call == LinkCall::Open).then(|| Sealed(vec![1; 40]));
-        Action::LinkReport(LinkReport { order: order.id, link, call, seen, url })
+        let report = LinkReport { order: order.id, link, call, seen, url };
+        let attempt = match state {
+            Open | Closed if call != LinkCall::Open && self.chance(40) => LinkAttempt::UnderWay,
+            OnHold if self.chance(60) => {
+                self.pick(&[LinkAttempt::Authorized, LinkAttempt::Offline])
+            }
+            _ => return Action::LinkReport(report),
+        };
+        Action::LinkAttemptReport(LinkAttemptReport { report, attempt })
     }
 }

@@ -33,6 +33,8 @@ async fn step(pair: &Pair, random: &mut StdRng, orders: &mut Vec<Value>) {
                 Gateway::Card("pre-ordered"),
                 Gateway::CashOnDelivery,
                 Gateway::Transfer,
+                Gateway::AtBank,
+                Gateway::Authorized,
             ];
             pair.woo.books().finish(id, *gateways.choose(random).unwrap());
         }

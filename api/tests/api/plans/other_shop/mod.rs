@@ -1,8 +1,10 @@
 //! Paying in the seller's other shop, against a stand-in for WooCommerce.
 
 mod bridge;
+mod deadline;
 mod histories;
 mod mismatches;
+mod rush;
 mod setup;
 mod transfers;
 
@@ -43,8 +45,7 @@ impl Pair {
         woo.books().tax_basis_points = 1900;
         let mut options = PaymentOptions::default();
         let it = &mut options.external;
-        (it.url, it.secret_file, it.limits.rate) =
-            (woo.url.clone(), file.path().display().to_string(), 0);
+        (it.url, it.secret_file) = (woo.url.clone(), file.path().display().to_string());
         if let Some(url) = bridge {
             (it.kind, it.url) = (ExternalKind::Bridge, url.to_owned());
         }
@@ -331,7 +332,10 @@ async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
     let id = pair.form_of(&ann, &order).await;
     assert_eq!(pair.woo.books().orders[id - 1]["total"], "134.80");
     assert!(pair.woo.books().orders.iter().all(|it| it["line_items"][0]["product_id"] == 5_000));
+    // Its buyer waits for a link, and gets up to two hours back.
     advance(&shop.site, 301).await;
+    has_status(shop, &unknown, "payment_pending").await;
+    advance(&shop.site, 2 * 3_600).await;
     has_status(shop, &unknown, "expired").await;
 
     shop.set(json!({ "external_total": "plus_tax" })).await.is(200);

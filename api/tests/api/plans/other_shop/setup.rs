@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use firstcome_testing::woocommerce::Books;
 
 use super::*;
+use crate::support::shop::reaches;
 
 /// A change of the settings in WooCommerce.
 type Change = fn(&mut Books);
@@ -69,7 +70,10 @@ async fn a_checkout_test_reports_problems_that_would_prevent_payment() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refused_connection_explains_how_to_fix_the_other_shop() {
     let pair = Pair::start().await;
-    let cases: [(Change, &str); 4] = [
+    let cases: [(Change, &str); 7] = [
+        (|it| it.drops_authorization = true, "drops the Authorization header"),
+        (|it| it.blocked.push("POST /"), "firewall that blocks POST"),
+        (|it| it.is_key_read_only = true, "The API key provided does not have write permissions."),
         (|it| it.version = (9, 8, 5), "update WooCommerce to 9.9 or later"),
         (|it| it.is_key_read_only = true, "give it read/write access"),
         (|it| it.refuses_key = true, "only over HTTPS"),
@@ -110,8 +114,22 @@ async fn plain_permalinks_warnings_of_plugins_and_a_page_cache_do_no_harm() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
-    let cases: [(Change, &str, &str); 11] = [
+    let cases: [(Change, &str, &str); 17] = [
         (|_| {}, "", ""),
+        (|it| it.products[0]["price"] = "129.90".into(), "", ""),
+        (|it| it.products[0]["price"] = "139".into(), "", "price_differs"),
+        (
+            |it| (it.products[0]["price"], it.prices_include_tax) = ("109.1597".into(), false),
+            "",
+            "",
+        ),
+        (
+            |it| (it.products[0]["price"], it.prices_include_tax) = ("129.90".into(), false),
+            "",
+            "price_differs",
+        ),
+        (|it| it.blocked.push("cancelled"), "cannot_cancel", ""),
+        (|it| it.blocked.push("POST /"), "request_blocked", ""),
         (|it| it.gateways.push("bacs"), "", "transfer_not_held"),
         (|it| it.gateways.clear(), "no_payment_method", ""),
         (|it| it.has_taxes_off = true, "taxes_off total_differs", ""),
@@ -184,11 +202,12 @@ async fn a_free_order_needs_no_link() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_one_external_order() {
+async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_two_external_orders_for_each_buyer()
+{
     let cases: [(Change, &str, usize); 4] = [
-        (|it| it.tax_basis_points = 700, "another total", 1),
-        (|it| it.version = (9, 8, 5), "9.9 or later", 1),
-        (|it| it.is_key_read_only = true, "but not write", 0),
+        (|it| it.tax_basis_points = 700, "another total", 4),
+        (|it| it.version = (9, 8, 5), "9.9 or later", 2),
+        (|it| it.is_key_read_only = true, "does not have write permissions", 0),
         (|it| it.products[0]["type"] = "variable".into(), "only a parent product", 0),
     ];
     let all = cases.map(async |(change, says, made)| {
@@ -201,6 +220,7 @@ async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_one_external_ord
             advance(&pair.shop.site, 60).await;
         }
         pair.alarm("payment_provider", says).await;
+        reaches(made, || pair.woo.books().mails_to_seller).await;
         let books = pair.woo.books();
         assert_eq!((books.orders.len(), books.mails_to_seller), (made, made), "{says}");
     });

@@ -440,6 +440,8 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
     {
         // The order was free or fully paid, so only its address was missing.
         "mail-order-expired-free"
+    } else if order.payment.may_be_paid_elsewhere() {
+        "elsewhere-expired"
     } else {
         "mail-order-expired"
     });

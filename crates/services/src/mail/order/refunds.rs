@@ -37,6 +37,7 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
         w.say(match (order.payment.status, order.status) {
             _ if order.total == 0 => "mail-order-was-free",
             (PaymentStatus::Confirming, _) => "mail-order-payment-unknown",
+            _ if order.payment.may_be_paid_elsewhere() => "elsewhere-may-be-charged",
             (_, Status::PaymentFailed) => "mail-order-not-charged",
             _ if w.may_have_transferred() => "mail-order-nothing-recorded",
             _ => "mail-order-not-paid",

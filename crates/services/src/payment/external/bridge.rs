@@ -13,11 +13,10 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::driver::{
-    Answer, Buyer, Cart, CartLine, CheckoutReport, ENDPOINT, KEY_REFUSED, LinkRequest, SampleSale,
-    now_ms,
+    Answer, Cart, CartLine, CheckoutReport, ENDPOINT, KEY_REFUSED, LinkRequest, SampleSale, now_ms,
 };
 use crate::outbound::WebUrl;
-use crate::payment::gateway::{CallError, Failure};
+use crate::payment::gateway::{Buyer, CallError, Failure};
 use crate::payment::http::{Content, HttpClient, Outgoing, Reply};
 use crate::payment::incidents::{KEY, REFUSAL, STATUS, plain_code};
 use crate::payment::limiter::Permit;
@@ -98,12 +97,12 @@ impl Bridge {
             // A link that was never made cannot be found, and that is no fault.
             let exists = link.seen.as_ref().is_some_and(|it| it.number.is_some());
             if *call == LinkCall::Open || exists {
-                self.http.notes.failed(REFUSAL, &self.code_of(&reply));
+                self.http.notes.refused(REFUSAL, &self.code_of(&reply), request.permit);
             }
             return if exists { Err(CallError::refused("refused")) } else { Ok(Answer::NONE) };
         }
         let Response { state, awaiting_transfer, url, number, total } =
-            self.http.json(require_success(&self.http, &reply)?)?;
+            self.http.json(require_success(&self.http, request.permit, &reply)?)?;
         let state = match LinkState::ALL.into_iter().find(|it| it.as_str() == state) {
             Some(LinkState::Open) if awaiting_transfer == Some(true) => LinkState::OnHold,
             Some(state) => state,
@@ -124,6 +123,7 @@ impl Bridge {
         Ok(Answer {
             seen: ExternalOrderState { state, reference: String::new(), number, total, shop: None },
             url,
+            attempt: None,
         })
     }
 
@@ -134,7 +134,7 @@ impl Bridge {
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
             Ok(())
         } else {
-            require_success(&self.http, &reply).map(drop)
+            require_success(&self.http, permit, &reply).map(drop)
         }
     }
 
@@ -188,7 +188,7 @@ impl Bridge {
             report.findings.push(finding.with_value(&self.code_of(&reply)));
             return Ok(());
         }
-        let made: Response = self.http.json(require_success(&self.http, &reply)?)?;
+        let made: Response = self.http.json(require_success(&self.http, permit, &reply)?)?;
         report.compare_total(sale, made.total.and_then(|it| amount_in(&it, sale.cart.currency)));
         if made.state != "open" || made.url.as_deref().and_then(WebUrl::parse).is_none() {
             report.add("pay_page_unusable", None);
@@ -251,17 +251,25 @@ fn amount_in(money: &MoneyBody, currency: Currency) -> Option<i64> {
 
 /// Returns the reply if its status is 200 or 201, and an error otherwise. A refusal is also
 /// recorded as an incident.
-fn require_success<'r>(http: &HttpClient, reply: &'r Reply) -> Result<&'r Reply, CallError> {
+fn require_success<'r>(
+    http: &HttpClient,
+    permit: &Permit<'_>,
+    reply: &'r Reply,
+) -> Result<&'r Reply, CallError> {
     match reply.status.as_u16() {
         200 | 201 => Ok(reply),
         401 | 403 => {
-            http.notes.failed(KEY, KEY_REFUSED);
+            http.notes.refused(KEY, KEY_REFUSED, permit);
             Err(CallError { code: KEY_REFUSED, kind: Failure::Misconfigured })
         }
         500.. => Err(reply.failure()),
         status => {
             let code = http.json::<Value>(reply).unwrap_or_default();
-            http.notes.failed(REFUSAL, code["code"].as_str().unwrap_or(&format!("http_{status}")));
+            http.notes.refused(
+                REFUSAL,
+                code["code"].as_str().unwrap_or(&format!("http_{status}")),
+                permit,
+            );
             Err(CallError::refused("refused"))
         }
     }

@@ -1,18 +1,20 @@
 //! The request and response types that the drivers for the other shop share.
 
-use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::command::{LinkAttemptReport, LinkReport};
 use firstcome_domain::order::row::ShippingFee;
 use firstcome_domain::order::{Line, Order};
-use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState, PaymentLink};
+use firstcome_domain::payment::link::{
+    ExternalOrderState, LinkAttempt, LinkCall, LinkState, PaymentLink,
+};
 use firstcome_domain::payment::mismatch;
 use firstcome_domain::value::Currency;
-use firstcome_domain::{Feature, View};
+use firstcome_domain::{Action, Feature, View};
 use firstcome_raft::Node;
 use firstcome_secrets::token::access;
 
-use crate::payment::gateway::{CallError, Failure};
+use crate::payment::gateway::{Buyer, CallError, Failure};
 use crate::payment::incidents::{Notes, REACH};
 use crate::payment::limiter::Permit;
 
@@ -25,12 +27,13 @@ pub(super) const WOOCOMMERCE_MIN: (u32, u32) = (9, 9);
 /// Records for the alarms whether a call reached the other shop, and returns `answer` unchanged.
 pub(in crate::payment) fn note_reach<T>(
     notes: &Notes,
+    permit: &Permit<'_>,
     answer: Result<T, CallError>,
 ) -> Result<T, CallError> {
     match &answer {
         Ok(_) => notes.worked(REACH),
         Err(CallError { code, kind: Failure::NotSent | Failure::Unknown }) => {
-            notes.failed(REACH, code);
+            notes.refused(REACH, code, permit);
         }
         Err(_) => {}
     }
@@ -42,6 +45,22 @@ pub(in crate::payment) fn note_reach<T>(
 pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
     let compares = node.read(View::level).is_ok_and(|it| it.has(Feature::ComparedStates));
     if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
+}
+
+/// Returns a buyer's attempt, unless the cluster's feature level cannot store it.
+pub(in crate::payment) fn attempt_at(
+    node: &Node,
+    attempt: Option<LinkAttempt>,
+) -> Option<LinkAttempt> {
+    attempt.filter(|_| node.read(View::level).is_ok_and(|it| it.has(Feature::PaymentGrace)))
+}
+
+/// Returns the command that reports a link's state, together with its buyer's attempt if there is one.
+pub(in crate::payment) fn report(report: LinkReport, attempt: Option<LinkAttempt>) -> Action {
+    match attempt {
+        Some(attempt) => Action::LinkAttemptReport(LinkAttemptReport { report, attempt }),
+        None => Action::LinkReport(report),
+    }
 }
 
 /// What an order in the other shop is made from. Its amounts include our tax.
@@ -142,23 +161,21 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) order: &'a Order,
     pub(in crate::payment) number: u32,
     pub(in crate::payment) link: &'a PaymentLink,
+    /// Whether the other shop has certainly never been asked to create this link.
+    pub(in crate::payment) is_first_request: bool,
     /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
     pub(in crate::payment) stays_open_for_transfer: bool,
+    /// The attempts of its buyer for which closing leaves the link open.
+    pub(in crate::payment) stays_open_for: Vec<LinkAttempt>,
     /// The buyer's details. They are empty unless the call creates the link.
     pub(in crate::payment) buyer: Buyer,
-}
-
-#[derive(Default)]
-pub(in crate::payment) struct Buyer {
-    pub(in crate::payment) email: Option<String>,
-    pub(in crate::payment) address: Option<DeliveryAddress>,
-    pub(in crate::payment) language: Option<String>,
 }
 
 /// The state and the payment URL of an order, as the other shop reports them.
 pub(in crate::payment) struct Answer {
     pub(in crate::payment) seen: ExternalOrderState,
     pub(in crate::payment) url: Option<String>,
+    pub(in crate::payment) attempt: Option<LinkAttempt>,
 }
 
 impl Answer {
@@ -172,6 +189,7 @@ impl Answer {
             shop: None,
         },
         url: None,
+        attempt: None,
     };
 }
 

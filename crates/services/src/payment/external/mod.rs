@@ -3,13 +3,11 @@
 //! - `woocommerce`, `bridge`: the two drivers
 //! - `driver`: what both are asked, and what they answer
 //! - `sample`: the order of a checkout test
-//! - `wrong_totals`: keeps a wrong tax rate from filling the other shop with orders
 
 mod bridge;
 pub(super) mod driver;
 mod sample;
 pub(super) mod woocommerce;
-pub(super) mod wrong_totals;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,9 +19,8 @@ use futures_util::future::ready;
 use http::HeaderMap;
 
 use self::bridge::Bridge;
-use self::driver::{Answer, CheckoutReport, LinkRequest, SampleSale, note_reach};
+use self::driver::{Answer, CheckoutReport, LinkRequest, SampleSale, note_reach, now_ms};
 use self::woocommerce::WooCommerce;
-use self::wrong_totals::WrongTotals;
 use super::callback::{Callback, CallbackError, Claim};
 use super::gateway::{
     CallError, CallbackResponse, Checkout, Gateway, PaymentState, Progress, ProviderRequest,
@@ -37,12 +34,16 @@ use crate::outbound::WebUrl;
 use crate::webhook::WebhookSender;
 
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// A small shop that asks for a pause needs it from all requests, not only from the one that it refused.
+pub(super) const REST_MAX: Duration = Duration::from_mins(1);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
 /// A client of the seller's other shop.
 pub(super) struct OtherShop {
     driver: Driver,
-    pub(super) wrong_totals: WrongTotals,
+    /// When this client was made. A restore restarts the node, so no request about a later order can have
+    /// been lost with the log.
+    pub(super) connected_at: Millis,
 }
 
 enum Driver {
@@ -82,7 +83,7 @@ impl OtherShop {
                 )
             }
         };
-        Ok(Self { driver, wrong_totals: WrongTotals::default() })
+        Ok(Self { driver, connected_at: Millis::new(now_ms()) })
     }
 
     pub(super) fn woocommerce(&self) -> Option<Arc<WooCommerce>> {
@@ -108,7 +109,7 @@ impl OtherShop {
             Driver::WooCommerce(it) => it.ask(request).await,
             Driver::Bridge(it) => it.ask(request).await,
         };
-        note_reach(self.own_notes(), answer)
+        note_reach(self.own_notes(), request.permit, answer)
     }
 
     /// Returns the polling interval of an unpaid payment link. It is longer for `WooCommerce`,

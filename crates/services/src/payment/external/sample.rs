@@ -9,7 +9,8 @@ use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::Money;
 use firstcome_domain::{RowSource, SaleId, View as _};
 
-use super::driver::{Buyer, Cart, CartLine, SampleSale};
+use super::driver::{Cart, CartLine, SampleSale};
+use crate::payment::gateway::Buyer;
 
 impl SampleSale {
     /// Builds a sample order with one unit of each variant of a sale. It ships to the seller's own

@@ -2,7 +2,7 @@
 //!
 //! A call needs a [`Permit`], which bounds concurrency; each of its requests then waits for its turn
 //! at its endpoint. Requests are spaced evenly, and no second has more of them than the limit.
-//! A 429 lowers the rate of its endpoint, which then recovers by itself.
+//! A 429 or a 503 lowers the rate of its endpoint, which then recovers by itself.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -24,8 +24,8 @@ const SLOW_DOWN: f64 = 0.7;
 const RECOVERY: f64 = 1.05;
 /// Above this, spacing is finer than the timer.
 const RATE_MAX: f64 = 2_000.0;
-/// How long an endpoint rests after a 429, at least and at most. A longer `Retry-After` holds for the
-/// call that got it.
+/// How long an endpoint rests after a 429, at least and by default at most. A longer `Retry-After`
+/// holds for the call that got it.
 const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
 /// How much lost time is made up for: in a rush, the threads wake up late again and again.
 const CATCH_UP: Duration = Duration::from_millis(200);
@@ -40,6 +40,8 @@ pub(super) struct Limiter {
     limits: ProviderLimits,
     /// How long the provider may take to answer a request.
     pub(super) response_timeout: Duration,
+    /// The longest `Retry-After` that holds up all calls to an endpoint.
+    rest_max: Duration,
     running: [AtomicUsize; CallKind::ALL.len()],
     unsent: [AtomicUsize; CallKind::ALL.len()],
     total: Pacer,
@@ -51,6 +53,8 @@ pub(super) struct Permit<'l> {
     limiter: &'l Limiter,
     kind: CallKind,
     is_unsent: AtomicBool,
+    /// What the provider said about the call's latest request, if that failed.
+    explanation: Mutex<Option<String>>,
 }
 
 /// Whether a buyer is waiting at the checkout for such a call.
@@ -67,11 +71,17 @@ impl Limiter {
         Self {
             limits,
             response_timeout,
+            rest_max: REST.1,
             running: Default::default(),
             unsent: Default::default(),
             total: Pacer::new(limits.total_rate),
             endpoints: Mutex::default(),
         }
+    }
+
+    /// Lets a `Retry-After` of up to this length hold up all calls to an endpoint.
+    pub(super) fn resting_up_to(self, rest_max: Duration) -> Self {
+        Self { rest_max, ..self }
     }
 
     /// Returns how many more provider calls of this kind may start now. Background calls, for which
@@ -100,7 +110,20 @@ impl Limiter {
     pub(super) fn permit(&self, kind: CallKind) -> Permit<'_> {
         self.running[index(kind)].fetch_add(1, Relaxed);
         self.unsent[index(kind)].fetch_add(1, Relaxed);
-        Permit { limiter: self, kind, is_unsent: AtomicBool::new(true) }
+        let (is_unsent, explanation) = (AtomicBool::new(true), Mutex::default());
+        Permit { limiter: self, kind, is_unsent, explanation }
+    }
+
+    /// Returns a permit that goes ahead of all waiting calls, once the concurrency limit allows it. Its
+    /// requests are as urgent as those of buyers.
+    pub(super) async fn next_permit(&self) -> Permit<'_> {
+        // It counts from now on, so the next call that ends is not replaced.
+        let permit = self.permit(CallKind::Confirm);
+        let running = || self.running.iter().map(|it| it.load(Relaxed) as u64).sum::<u64>();
+        while running() > self.limits.concurrency {
+            tokio::time::sleep(GIVE_WAY).await;
+        }
+        permit
     }
 
     /// Returns a permit for a call of this kind, or `None` if the limiter has no capacity for it
@@ -130,9 +153,19 @@ impl Permit<'_> {
         self.limiter.response_timeout
     }
 
-    /// Lowers the request rate of an endpoint that has answered 429.
+    /// Lowers the request rate of an endpoint that has answered 429 or 503, and lets it rest.
     pub(super) fn slow_down(&self, endpoint: &'static str, retry_after: Option<Duration>) {
-        self.limiter.gate(endpoint).pace.lock().slow_down(Instant::now(), retry_after);
+        let rest = retry_after.unwrap_or_default().clamp(REST.0, self.limiter.rest_max);
+        self.limiter.gate(endpoint).pace.lock().slow_down(Instant::now(), rest);
+    }
+
+    /// Returns the provider's own words about the call's latest request, if that failed.
+    pub(super) fn explanation(&self) -> Option<String> {
+        self.explanation.lock().clone()
+    }
+
+    pub(super) fn set_explanation(&self, explanation: Option<String>) {
+        *self.explanation.lock() = explanation;
     }
 
     fn count_as_sent(&self) {
@@ -240,7 +273,7 @@ impl Pace {
         Ok(())
     }
 
-    fn slow_down(&mut self, now: Instant, retry_after: Option<Duration>) {
+    fn slow_down(&mut self, now: Instant, rest: Duration) {
         // Requests that were already in flight say nothing about the new rate.
         if self.slowed.is_some_and(|(_, at)| now - at < SECOND) {
             return;
@@ -249,7 +282,7 @@ impl Pace {
         let rate = Some(self.rate(now)).filter(|rate| *rate <= RATE_MAX);
         let rate = rate.unwrap_or_else(|| this.max(before).into());
         self.slowed = Some(((rate * SLOW_DOWN).max(2.0).min(self.limit), now));
-        self.next = self.next.max(now + retry_after.unwrap_or_default().clamp(REST.0, REST.1));
+        self.next = self.next.max(now + rest);
     }
 }
 

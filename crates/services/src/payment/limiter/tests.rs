@@ -17,7 +17,7 @@ fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
         window = (second, if window.0 == second { window.1 + 1 } else { 1 });
         if window.1 > allowed {
             refused += 1;
-            pace.slow_down(now, None);
+            pace.slow_down(now, REST.0);
         } else {
             accepted += 1;
         }
@@ -61,7 +61,7 @@ fn a_lower_limit_is_found_from_429s() {
 fn the_rate_recovers_up_to_the_limit() {
     let now = Instant::now();
     let mut pace = Pace::new(100, now);
-    pace.slow_down(now, None);
+    pace.slow_down(now, REST.0);
     assert!(pace.rate(now) < 70.0);
     assert!((pace.rate(now + Duration::from_hours(24)) - 97.0).abs() < 0.001);
 }
@@ -90,4 +90,27 @@ async fn a_refund_waits_until_no_buyer_does() {
     let kinds = [CallKind::Confirm, CallKind::Refund, CallKind::Confirm, CallKind::Confirm];
     futures_util::future::join_all(kinds.map(|kind| send(kind).boxed_local())).await;
     assert_eq!(order.lock().last(), Some(&CallKind::Refund));
+}
+
+#[tokio::test]
+async fn the_next_permit_takes_the_place_of_the_first_call_that_ends() {
+    let limiter = Limiter::new(ProviderLimits { concurrency: 2, rate: 0, total_rate: 0 }, SECOND);
+    let (first, _second) = (limiter.permit(CallKind::Create), limiter.permit(CallKind::Create));
+    let mut next = limiter.next_permit().boxed();
+    assert!((&mut next).now_or_never().is_none());
+    drop(first);
+    assert_eq!(limiter.room(CallKind::Create), 0);
+    next.await;
+}
+
+#[test]
+fn a_long_retry_after_holds_up_the_whole_endpoint_only_up_to_the_limiters_maximum() {
+    let limits = ProviderLimits::UNPUBLISHED;
+    for (rest_max, rest) in [(REST.1, REST.1), (60 * SECOND, 30 * SECOND)] {
+        let (limiter, before) =
+            (Limiter::new(limits, SECOND).resting_up_to(rest_max), Instant::now());
+        limiter.permit(CallKind::Create).slow_down("any", Some(30 * SECOND));
+        let next = limiter.gate("any").pace.lock().next;
+        assert!((before + rest..=Instant::now() + rest).contains(&next));
+    }
 }

@@ -14,7 +14,7 @@ use super::objects::{Dispute, Refund, payment_in};
 use crate::payment::callback::{Callback, CallbackError, Claim};
 use crate::payment::gateway::name_in_path;
 use crate::payment::http::Outgoing;
-use crate::payment::incidents::{EVENT, SIGNATURE, THIN_SIGNATURE};
+use crate::payment::incidents::{EVENT, SIGNATURE, THIN_SIGNATURE, WEBHOOK};
 use crate::payment::limiter::Limiter;
 
 /// A callback whose timestamp is further than this from the current time is refused.
@@ -57,6 +57,9 @@ impl Stripe {
         };
         let kind = kind.ok_or_else(unreadable)?;
         let Some(resource) = resource_of(kind) else { return Ok(None) };
+        if resource == "payment_intents" {
+            self.http.notes.worked(WEBHOOK);
+        }
         let object = match (&event["data"]["object"], event["related_object"]["id"].as_str()) {
             (Value::Null, Some(id)) => {
                 let path =

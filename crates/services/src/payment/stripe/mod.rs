@@ -4,7 +4,9 @@
 //! Stripe rate-limits each endpoint separately, so a payment makes one request to each of two.
 
 mod callback;
+mod create;
 mod objects;
+pub(super) mod test_payment;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -17,8 +19,9 @@ use firstcome_domain::payment::facts::{
     self, Charge, DisputeStatus, RefundEntry, RefundStatus, Unpayable,
 };
 use firstcome_domain::payment::{Provider, refunds};
-use firstcome_domain::value::Money;
+use firstcome_domain::value::{Currency, Money};
 use form_urlencoded::Serializer;
+use futures_util::future::BoxFuture;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
@@ -27,15 +30,16 @@ use self::objects::{ApiError, Dispute, ErrorBody, Expandable, Intent, Page, Refu
 use super::callback::Claim;
 use super::credentials::{check_pair, read_secret, read_secrets};
 use super::gateway::{
-    CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Created, Failure, Gateway,
-    ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response, description,
+    Buyer, CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Created, Failure,
+    Gateway, ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response,
     name_in_path,
 };
 use super::http::{Content, HttpClient, Outgoing, with_retries};
 use super::incidents::plain_code;
 use super::incidents::{Notes, STATUS};
 use super::limiter::{Limiter, Permit};
-use super::options::{PaymentSetupError, ProviderUrl, StripeOptions};
+use super::options::{PaymentSetupError, ProviderUrl, StripeMethods, StripeOptions};
+use crate::outbound::check::TestFailure;
 
 /// Without it, the account's default version applies, and any request may break when that moves.
 const API_VERSION: &str = "2026-12-16.endive";
@@ -45,7 +49,8 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 const AMOUNT_MAX: i64 = 999_999_999_999;
 /// A refund may fail for 30 days.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
-/// Reasons of declines that a buyer can do something about; others are `card_declined`.
+/// Reasons of declines that a buyer can do something about; others are `card_declined`. Stripe asks shops
+/// not to reveal that a card is lost or stolen (<https://docs.stripe.com/declines/codes>).
 const DECLINED: &[&str] = &[
     "authentication_required",
     "card_not_supported",
@@ -55,9 +60,7 @@ const DECLINED: &[&str] = &[
     "incorrect_cvc",
     "incorrect_number",
     "insufficient_funds",
-    "lost_card",
     "processing_error",
-    "stolen_card",
     "withdrawal_count_limit_exceeded",
 ];
 /// Refusals of a capture that concern one payment.
@@ -79,6 +82,7 @@ const DISPUTES: &str = "/v1/disputes";
 pub(super) struct Stripe {
     http: HttpClient,
     client_key: String,
+    methods: StripeMethods,
     /// The secrets that sign callbacks. There are two during a rotation.
     webhook_secrets: Vec<WebhookSecret>,
     /// Wrong signatures in a row, of snapshot events and of thin ones.
@@ -114,6 +118,23 @@ impl Gateway for Stripe {
         })
     }
 
+    fn offers_other_methods(&self) -> bool {
+        self.methods == StripeMethods::Automatic
+    }
+
+    fn lacks_webhook_secret(&self) -> bool {
+        // Replaced secrets have an end, and the current ones have none.
+        self.webhook_secrets.iter().all(|(until, _)| *until < Millis::MAX)
+    }
+
+    fn test_payment<'a>(
+        &'a self,
+        permit: &'a Permit<'a>,
+        currency: Option<Currency>,
+    ) -> BoxFuture<'a, Result<Vec<String>, TestFailure>> {
+        Box::pin(self.make_test_payment(permit, currency))
+    }
+
     fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
         let header = headers.get("stripe-signature").and_then(|value| value.to_str().ok());
         header.is_some_and(|header| self.verify(header, body, now))
@@ -141,53 +162,12 @@ impl Gateway for Stripe {
         })
     }
 
-    /// Creates a `PaymentIntent` for the order's total, with manual capture. It needs no
-    /// idempotency key: if a reply gets lost, a second intent does no harm, because nobody ever
-    /// sees the first.
     fn create<'a>(
         &'a self,
         request: &'a ProviderRequest<'a>,
-        email: Option<&'a str>,
+        buyer: Buyer,
     ) -> Response<'a, Created> {
-        Box::pin(async move {
-            let order = request.order;
-            let payment = order.payment_id();
-            let form = Serializer::new(String::new())
-                .append_pair("amount", &order.total.to_string())
-                .append_pair("currency", &order.currency.as_str().to_ascii_lowercase())
-                .append_pair("capture_method", "manual")
-                .append_pair("allowed_payment_method_types[]", "card")
-                .append_pair("description", &description(order))
-                .extend_pairs(email.map(|email| ("receipt_email", email)))
-                .append_pair("metadata[payment_id]", &payment.to_string())
-                .append_pair("metadata[order_id]", &order.id.to_string())
-                .append_pair("metadata[shop_id]", request.shop)
-                .finish();
-            let create = Outgoing::post("create", INTENTS, Content::Form(form));
-            let error = match self.send::<Intent>(request.permit, create).await? {
-                Ok(Intent { id: reference, client_secret, .. }) => {
-                    let client_secret = Zeroizing::new(client_secret.unwrap_or_default());
-                    return Ok(Created::Object { reference, client_secret });
-                }
-                Err((_, error)) => error,
-            };
-            match (error.code.as_deref(), error.param.as_deref()) {
-                (Some("amount_too_small"), _) => Ok(Created::Refused(Unpayable::AmountTooSmall)),
-                (Some("amount_too_large"), _) => Ok(Created::Refused(Unpayable::AmountTooLarge)),
-                (_, Some("currency")) => Ok(Created::Refused(Unpayable::CurrencyNotSupported)),
-                // An address that Stripe cannot write to must not keep the buyer from paying.
-                (Some("email_invalid"), _) | (_, Some("receipt_email")) if email.is_some() => {
-                    self.create(request, None).await
-                }
-                (code, param) => {
-                    tracing::error!(%payment, code, param, "Stripe refused to create a payment");
-                    // An error that names a parameter may concern this order alone.
-                    let subject = if param.is_some() { STATUS } else { "create" };
-                    self.http.notes.failed(subject, code.or(param).unwrap_or("create_refused"));
-                    Err(CallError::refused("create_refused"))
-                }
-            }
-        })
+        Box::pin(self.create_intent(request, buyer))
     }
 
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress> {
@@ -204,7 +184,7 @@ impl Gateway for Stripe {
                 // It is not ready to be captured: a look-up shows why.
                 Err((_, ApiError { code, .. })) => {
                     if let Some(code) = code.filter(|it| !NOT_CAPTURABLE.contains(&it.as_str())) {
-                        self.http.notes.failed("capture", &code);
+                        self.http.notes.refused("capture", &code, request.permit);
                     }
                     Progress::Processing
                 }
@@ -220,12 +200,15 @@ impl Gateway for Stripe {
             let names: BTreeSet<&str> =
                 captures.map(|it| it.provider_ref.as_str()).chain(chosen(order)).collect();
             let attempt = Progress::declined("not_found", true);
-            let mut statement = PaymentState { charges: Vec::new(), attempt, is_open: false };
+            let mut statement =
+                PaymentState { charges: Vec::new(), attempt, is_open: false, is_under_way: false };
             for name in names {
                 let Some(intent) = self.intent(request.permit, name).await? else { continue };
                 let charge = self.charge(request.permit, &intent, has_refunds(order)).await?;
                 if Some(name) == chosen(order) {
                     statement.is_open = intent.status == "processing";
+                    statement.is_under_way =
+                        statement.is_open || intent.status == "requires_action";
                     statement.attempt = progress(&intent, charge.as_ref(), order.total);
                 }
                 statement.charges.extend(charge);
@@ -406,7 +389,7 @@ impl Stripe {
             let lines = read_secrets(WEBHOOK_SETTING, &options.webhook_secret_file)?;
             webhook_secrets.extend(lines.into_iter().map(|line| (Millis::MAX, line)));
         }
-        Self::of(&options.url, &secret, &options.client_key, webhook_secrets)
+        Self::of(&options.url, &secret, &options.client_key, webhook_secrets, options.methods)
     }
 
     pub(super) fn of(
@@ -414,23 +397,21 @@ impl Stripe {
         secret: &str,
         client_key: &str,
         webhook_secrets: Vec<WebhookSecret>,
+        methods: StripeMethods,
     ) -> Result<Self, PaymentSetupError> {
         let key = SECRET_SETTING;
         check_pair((key, secret), ("payments.stripe.client_key", client_key))?;
-        let authorization = HeaderValue::try_from(format!("Bearer {secret}"));
-        let authorization = authorization
-            .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
+        let headers =
+            headers(secret).ok_or(PaymentSetupError::Secret { key, expected: "a secret key" })?;
         let is_api_key = |it: &str| ["sk_", "rk_", "pk_"].iter().any(|kind| it.starts_with(kind));
         if webhook_secrets.iter().any(|(_, secret)| is_api_key(secret)) {
             let expected = "signing secrets (whsec_...), not an API key";
             return Err(PaymentSetupError::Secret { key: WEBHOOK_SETTING, expected });
         }
-        let version =
-            (HeaderName::from_static("stripe-version"), HeaderValue::from_static(API_VERSION));
-        let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization), version]);
         Ok(Self {
             http: HttpClient::new(url, headers)?,
             client_key: client_key.to_owned(),
+            methods,
             webhook_secrets,
             mismatches: Default::default(),
         })
@@ -530,7 +511,7 @@ impl Stripe {
             }
             StatusCode::UNAUTHORIZED => failed("secret_key_refused", Failure::Misconfigured),
             StatusCode::FORBIDDEN => {
-                self.http.notes.failed(endpoint, PERMISSION_MISSING);
+                self.http.notes.refused(endpoint, PERMISSION_MISSING, permit);
                 failed(PERMISSION_MISSING, Failure::Misconfigured)
             }
             // The first request with the same key is not done yet.
@@ -541,6 +522,14 @@ impl Stripe {
             _ => Err(reply.failure()),
         }
     }
+}
+
+/// Returns the headers of a request with this API key, or `None` if the key cannot be sent in a header.
+fn headers(key: &str) -> Option<HeaderMap> {
+    let authorization = HeaderValue::try_from(format!("Bearer {key}")).ok()?;
+    let version =
+        (HeaderName::from_static("stripe-version"), HeaderValue::from_static(API_VERSION));
+    Some(HeaderMap::from_iter([(header::AUTHORIZATION, authorization), version]))
 }
 
 /// Returns the id of the order's Stripe payment intent, or `None` if it has none.

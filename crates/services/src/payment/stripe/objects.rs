@@ -26,6 +26,8 @@ pub(super) struct Intent {
     metadata: Metadata,
     pub(super) client_secret: Option<String>,
     pub(super) receipt_email: Option<String>,
+    /// The ways to pay that its buyer is offered.
+    pub(super) payment_method_types: Option<Vec<String>>,
     latest_charge: Option<Expandable<Charge>>,
     pub(super) last_payment_error: Option<ApiError>,
 }
@@ -83,6 +85,8 @@ pub(super) struct ApiError {
     pub(super) code: Option<String>,
     pub(super) decline_code: Option<String>,
     pub(super) param: Option<String>,
+    /// The request's page in Stripe's dashboard.
+    pub(super) request_log_url: Option<String>,
 }
 
 /// Parses this shop's `payment_id` from a Stripe object's metadata. Returns `None` if it is missing

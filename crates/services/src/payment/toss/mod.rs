@@ -106,7 +106,7 @@ impl Gateway for Toss {
                 Ok(found) => self.progress(request, &found).await,
                 Err(code) if DECLINED.contains(&code.as_str()) => {
                     if ACCOUNT.contains(&code.as_str()) {
-                        self.http.notes.failed("confirm", &code);
+                        self.http.notes.refused("confirm", &code, request.permit);
                     }
                     Ok(Progress::declined(&plain_code(&code), false))
                 }
@@ -125,8 +125,12 @@ impl Gateway for Toss {
     fn inspect<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, PaymentState> {
         Box::pin(async move {
             let order = request.order;
-            let mut statement =
-                PaymentState { charges: Vec::new(), attempt: Progress::Absent, is_open: false };
+            let mut statement = PaymentState {
+                charges: Vec::new(),
+                attempt: Progress::Absent,
+                is_open: false,
+                is_under_way: false,
+            };
             for attempt in (1..=order.payment.attempt).rev() {
                 let (ours, is_last) =
                     (order_id(order.payment_id(), attempt), attempt == order.payment.attempt);
@@ -368,7 +372,7 @@ impl Toss {
                 failed(reply.code_of_temporary_error(), Failure::Unknown)
             }
             code if KEY_REFUSED.contains(&code) => {
-                self.http.notes.failed(KEY, code);
+                self.http.notes.refused(KEY, code, permit);
                 failed("secret_key_refused", Failure::Misconfigured)
             }
             _ => Ok(Err(code)),

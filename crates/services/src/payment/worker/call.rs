@@ -20,11 +20,10 @@ use firstcome_domain::payment::calls::LAST_START_MS;
 use firstcome_domain::payment::facts::{Charge, RefundStatus};
 use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Command, Done, Outcome, Revision, View};
+use firstcome_domain::{Action, Command, Done, Feature, Outcome, Revision, View};
 use firstcome_fault::{Point, reach};
 use firstcome_raft::Node;
 use firstcome_secrets::account::UnlockedAccount;
-use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::seal::DataKey;
 
@@ -32,8 +31,8 @@ use crate::backup::BucketGate;
 use crate::outbound::breaker::{Attempt as Admitted, Verdict, wait_ms};
 use crate::payment::external::OtherShop;
 use crate::payment::gateway::{
-    CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, ProviderRequest, REFUND_REFUSED,
-    RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
+    Buyer, CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, ProviderRequest,
+    REFUND_REFUSED, RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
 };
 use crate::payment::limiter::Permit;
 use crate::payment::{sandbox, seeded};
@@ -52,6 +51,9 @@ const KEEP_KEY_WAIT_MAX: Duration = Duration::from_mins(1);
 const OPEN: &str = "open_at_provider";
 /// What level 1 calls the decline of an attempt that never reached the provider.
 pub const NOT_ATTEMPTED: &str = "not_attempted";
+
+/// The error of a call whose order or buyer cannot be read yet.
+pub(super) const NOT_READY: CallError = CallError::refused("not_ready");
 
 /// A call that was admitted.
 pub(super) struct ProviderCall<'r> {
@@ -119,19 +121,12 @@ impl ProviderCall<'_> {
     }
 
     async fn create(&self) -> Result<Next, CallError> {
-        let not_ready = || CallError::refused("not_ready");
-        self.keyring.follow().map_err(|_| not_ready())?;
-        let keys = self.keyring.keys();
-        let user = self.node.read(|rows| rows.get::<User>(self.order.customer)).ok().flatten();
-        let key = DataKey::of(&keys, user.as_deref()).ok().flatten().ok_or_else(not_ready)?;
-        let email =
-            user.as_deref().and_then(|user| UnlockedAccount::of(&keys, user).ok()??.email().ok());
-        let email = email.as_ref().map(EmailAddress::as_str);
+        let (key, buyer) = self.buyer().ok_or(NOT_READY)?;
         let request = self.request();
-        Ok(match self.begun(self.gateway()?.create(&request, email)).await? {
+        Ok(match self.begun(self.gateway()?.create(&request, buyer)).await? {
             Some(Created::Object { reference, client_secret }) => {
                 let sealed = key.seal_client_secret(self.order.payment_id(), &client_secret);
-                let client_secret = Some(sealed.map_err(|_| not_ready())?);
+                let client_secret = Some(sealed.map_err(|_| NOT_READY)?);
                 Next::Settle(Settlement::Created { reference, client_secret })
             }
             Some(Created::Refused(cause)) if self.is_level_1() => {
@@ -190,8 +185,8 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Fetches the provider's full record of the payment, and returns what to record from it. An
-    /// authorized two-phase payment is reported to the cluster at once. `news` is set for a
+    /// Fetches the provider's full record of the payment, and returns what to record from it. A two-phase
+    /// payment that is authorized or under way is reported to the cluster at once. `news` is set for a
     /// requested check, such as after a webhook, whose start is first committed to the log.
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
@@ -209,13 +204,17 @@ impl ProviderCall<'_> {
             return Ok(charge.map_or(Next::Settle(Settlement::NoNews), |it| self.captured(it)));
         }
         let method = self.order.payment.method.as_ref().filter(|method| method.two_phase);
-        if let (Progress::Authorized, Some(reference)) =
-            (&statement.attempt, method.and_then(|method| method.reference.clone()))
-        {
-            let report = self.report(ProviderReport::Authorized { reference });
-            if self.propose(report).await.is_none() {
-                return Ok(Next::Nothing);
+        let progress = match (&statement.attempt, method.and_then(|it| it.reference.clone())) {
+            (Progress::Authorized, Some(reference)) => {
+                Some(ProviderReport::Authorized { reference })
             }
+            _ => (statement.is_under_way && self.has(Feature::PaymentGrace))
+                .then_some(ProviderReport::UnderWay),
+        };
+        if let Some(progress) = progress
+            && self.propose(self.report(progress)).await.is_none()
+        {
+            return Ok(Next::Nothing);
         }
         let (charges, is_open) = (statement.charges, statement.is_open);
         Ok(Next::Report(ProviderReport::Checked { news, charges, is_open }))
@@ -239,7 +238,8 @@ impl ProviderCall<'_> {
         let refunded = self.begun(self.gateway()?.refund(&request, name, &refund)).await?;
         let Some(refunded) = refunded else { return Ok(Next::Nothing) };
         if let RefundResult::Refused(code) = &refunded {
-            tracing::error!(payment = %self.order.payment_id(), code, "a refund was refused");
+            let explanation = self.permit.explanation();
+            tracing::error!(payment = %self.order.payment_id(), code, explanation, "a refund was refused");
         }
         Ok(match (refunded, self.is_level_1()) {
             (RefundResult::Charge(charge), false) => {
@@ -365,7 +365,8 @@ impl ProviderCall<'_> {
     async fn fail(&self, error: &CallError) {
         let call = self.wanted.call;
         if !matches!(error.kind, Failure::Busy(_)) {
-            tracing::warn!(payment = %self.order.payment_id(), call = call.as_str(), "a payment provider did not answer: {error}");
+            let explanation = self.permit.explanation();
+            tracing::warn!(payment = %self.order.payment_id(), call = call.as_str(), explanation, "a payment provider did not answer: {error}");
         }
         match (call, error.kind) {
             (Call::Confirm { attempt }, Failure::Unknown | Failure::Refused) => {
@@ -401,7 +402,7 @@ impl ProviderCall<'_> {
     /// different call that the order needs by then.
     pub(super) async fn repeat_after(&self, wait_ms: i64, code: &str) {
         let (call, code) = (self.wanted.call, code.to_owned());
-        let attempt = if self.compares_states() {
+        let attempt = if self.has(Feature::ComparedStates) {
             Attempt::RetryCall { call, wait_ms, code }
         } else {
             Attempt::Retry { wait_ms, code }
@@ -481,6 +482,27 @@ impl ProviderCall<'_> {
         let may_take_money = Box::new(|| self.may_take_money());
         let (now, shop) = (self.node.log_time(), self.node.cluster_uuid());
         ProviderRequest { order, effect, permit, now, shop, may_take_money }
+    }
+
+    /// Returns the buyer's data key, which seals what their browser needs to pay, and their decrypted
+    /// details. Returns `None` if they cannot be read.
+    pub(super) fn buyer(&self) -> Option<(DataKey, Buyer)> {
+        self.keyring.follow().ok()?;
+        let keys = self.keyring.keys();
+        let user = self.node.read(|rows| rows.get::<User>(self.order.customer)).ok()??;
+        let key = DataKey::of(&keys, Some(&user)).ok()??;
+        let email =
+            UnlockedAccount::of(&keys, &user).ok()?.map(|it| it.email()).transpose().ok()?;
+        let address = match &self.order.address {
+            Some(sealed) => Some(key.open_address(sealed)?),
+            None => None,
+        };
+        let language = user.account.as_ref().map(|it| it.language.tag().to_owned());
+        Some((key, Buyer { email: email.map(|it| it.as_str().to_owned()), address, language }))
+    }
+
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        self.node.read(View::level).is_ok_and(|level| level.has(feature))
     }
 
     fn is_level_1(&self) -> bool {

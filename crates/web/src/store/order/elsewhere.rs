@@ -2,6 +2,7 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::LinkHold;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -21,14 +22,14 @@ pub(super) const fn is_paid_externally(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
-/// Checks whether the order in the external shop awaits a bank transfer, or was paid with a
+/// Checks whether the order in the external shop is on hold for its money, or was paid with a
 /// different total and awaits review by staff. This order's own status is not checked.
 pub(super) fn awaits_settlement(order: &OrderBody) -> bool {
-    order.payment.external.as_ref().is_some_and(|it| it.awaiting_transfer || it.total_differs)
+    order.payment.external.as_ref().is_some_and(|it| it.hold.is_some() || it.total_differs)
 }
 
-/// Returns the page title for an external order that is closing, under review or awaiting a
-/// transfer. Otherwise returns `None`.
+/// Returns the page title for an external order that is closing, under review or on hold.
+/// Otherwise returns `None`.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     let it = order.payment.external.as_ref()?;
     if it.closing {
@@ -36,20 +37,23 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     } else if it.total_differs {
         Some(text!(v, "elsewhere-checking"))
     } else {
-        it.awaiting_transfer.then(|| text!(v, "elsewhere-transfer"))
+        Some(match it.hold.as_ref()? {
+            LinkHold::Transfer => text!(v, "elsewhere-transfer"),
+            LinkHold::Authorized => text!(v, "elsewhere-authorized"),
+            _ => text!(v, "elsewhere-awaited"),
+        })
     }
 }
 
-/// Renders notices about an order in the external shop: it is closing, awaits a transfer, or is
-/// paid and handled there. A late payment or a different total is shown only while our order is
-/// unpaid. Loads and shows the link to that shop if the order is paid, or awaits a transfer and is
-/// not closing. Empty without an external payment.
+/// Renders notices about an order in the external shop: it is closing, is on hold, may have been
+/// charged, or is paid and handled there. A late payment or a different total is shown only while our
+/// order is unpaid. Loads and shows the link to that shop if the order is paid, or is on hold and not
+/// closing. Empty without an external payment.
 pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
-    let (shop, number) =
-        (it.shop.as_deref().unwrap_or(&v.shop.name), it.number.as_deref().unwrap_or("–"));
-    let awaits_transfer = it.awaiting_transfer && !it.closing;
-    let url = if is_paid_externally(order) || awaits_transfer {
+    let (shop, number) = names(v, order);
+    let hold = it.hold.as_ref().filter(|_| !it.closing);
+    let url = if is_paid_externally(order) || hold.is_some() {
         v.send(op::get_payment(&order.payment.id)).await?.external.and_then(|it| it.url)
     } else {
         None
@@ -58,15 +62,33 @@ pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, Page
         @if it.closing { p.waiting { (text!(v, "elsewhere-closing")) } }
         @if it.total_differs && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-total-differs")) } }
         @if it.paid_late && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-paid-late")) } }
-        @if let Some(pay_by) = order.pay_by.as_ref().filter(|_| awaits_transfer) {
-            @let text = text!(v, "elsewhere-transfer-hint", shop = shop, number = number, time = SLOT);
+        @else if it.may_be_charged { p.waiting { (text!(v, "elsewhere-may-be-charged", shop = v.shop.name.as_str())) } }
+        @if let Some((hold, pay_by)) = hold.zip(order.pay_by.as_ref()) {
+            @let text = match hold {
+                LinkHold::Transfer => text!(v, "elsewhere-transfer-hint", shop = shop, number = number, time = SLOT),
+                LinkHold::Authorized => text!(v, "elsewhere-authorized-hint", shop = shop, number = number, time = SLOT),
+                _ => text!(v, "elsewhere-awaited-hint", shop = shop, number = number, time = SLOT),
+            };
             p.waiting { (fill(&text, &time(v, pay_by))) }
         }
         @if is_paid_externally(order) {
-            p data-code="handled_elsewhere" { (text!(v, "elsewhere-handled", shop = shop, number = number)) }
+            p data-code="handled_elsewhere" { (handled(v, order)) }
         }
         @if let Some(url) = url {
             p { a.button.quiet href=(url) rel="noreferrer" { (text!(v, "elsewhere-view")) } }
         }
     })
+}
+
+/// Returns the sentence that sends a buyer to the external shop for everything after the payment.
+pub(super) fn handled(v: &Visit, order: &OrderBody) -> String {
+    let (shop, number) = names(v, order);
+    text!(v, "elsewhere-handled", shop = shop, number = number)
+}
+
+/// Returns the name of the external shop, and the order's number there.
+fn names<'a>(v: &'a Visit, order: &'a OrderBody) -> (&'a str, &'a str) {
+    let there = order.payment.external.as_ref();
+    let shop = there.and_then(|it| it.shop.as_deref()).unwrap_or(&v.shop.name);
+    (shop, there.and_then(|it| it.number.as_deref()).unwrap_or("–"))
 }

@@ -9,7 +9,7 @@ use firstcome_api_types::words::{OrderConcern, OrderStatus, WithdrawalEffect};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{load, returns, status};
+use super::{elsewhere, load, returns, status};
 use crate::auth::{form_page, redisplay};
 use crate::error::PageError;
 use crate::format::{exact_time, money, time};
@@ -44,11 +44,16 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
     if open.is_empty() && !v.shop.details.withdrawal {
         return Err(PageError::NotFound);
     }
+    let paid_elsewhere: Vec<_> = orders
+        .iter()
+        .flat_map(|it| &it.data)
+        .filter(|it| elsewhere::is_paid_externally(it) && it.status != OrderStatus::Canceled)
+        .collect();
     let body = html! {
         h1 { (title) }
         @if let Some(orders) = &orders {
-            @if open.is_empty() { p.empty { (text!(v, "withdrawal-no-orders")) } }
-            @else { p { (text!(v, "withdrawal-choose")) } }
+            @if !open.is_empty() { p { (text!(v, "withdrawal-choose")) } }
+            @else if paid_elsewhere.is_empty() { p.empty { (text!(v, "withdrawal-no-orders")) } }
             ul.rows {
                 @for order in open {
                     li { a href=(path(order)) {
@@ -58,6 +63,9 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
                         span.state.{ "is-" (order.status) } { (status::title(v, order)) }
                     } }
                 }
+            }
+            @for order in paid_elsewhere {
+                p { a href=(url::order(&order.id)) { (items(order)) } br; (elsewhere::handled(v, order)) }
             }
             @if let Some(cursor) = &orders.next_cursor {
                 p { a.button.quiet href={ "/withdrawal?cursor=" (url::encode(cursor)) } { (text!(v, "order-older-orders")) } }

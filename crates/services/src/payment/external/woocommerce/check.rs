@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use firstcome_api_types::checkout_test::CheckoutFinding;
-use http::Method;
+use firstcome_api_types::money::MoneyBody;
 use serde_json::{Value, json};
 
-use super::client::{READ_ONLY, REDIRECTED, UNREADABLE};
+use super::client::{BLOCKED, READ_ONLY, REDIRECTED, UNREADABLE};
 use super::create::Product;
 use super::order::{ORIGIN, TRANSFER_GATEWAYS, WooOrder};
 use super::{TOO_OLD, WooCommerce};
 use crate::outbound::WebUrl;
 use crate::payment::external::driver::{
-    CheckoutReport, ENDPOINT, KEY_REFUSED, SampleSale, WOOCOMMERCE_MIN,
+    CartLine, CheckoutReport, ENDPOINT, KEY_REFUSED, SampleSale, WOOCOMMERCE_MIN,
 };
 use crate::payment::gateway::CallError;
 use crate::payment::http::Outgoing;
@@ -35,7 +35,7 @@ impl WooCommerce {
     ) -> Result<(), CallError> {
         self.test_reading(permit).await?;
         // An empty batch needs the right to write, and does nothing.
-        self.client.try_write(permit, (Method::POST, "/orders/batch"), json!({})).await.map(drop)
+        self.client.post::<Value>(permit, "/orders/batch", json!({})).await.map(drop)
     }
 
     /// Returns advice for the seller about an error code, if the code indicates a mistake in the
@@ -47,8 +47,17 @@ impl WooCommerce {
             (READ_ONLY, _) => "lets this key read, but not write: give it read/write access".to_owned(),
             (KEY_REFUSED, _) if !self.client.http.url().is_encrypted => {
                 "refuses the secret key: WordPress accepts keys only over HTTPS, so use an https:// \
-                 address, and check user and password"
+                 address, and check user and password. If both are right, the host drops the \
+                 Authorization header: ask it to pass that header to PHP"
                     .to_owned()
+            }
+            (KEY_REFUSED, _) => {
+                "refuses the secret key: copy it again, and check that its user may manage the shop. If the \
+                 key is right, the host drops the Authorization header: ask it to pass that header to PHP"
+                    .to_owned()
+            }
+            (BLOCKED, _) => {
+                "has a firewall that blocks POST requests to its API: allow them from this shop's hosts".to_owned()
             }
             (code, _) if code == TOO_OLD.code => format!(
                 "is too old: update WooCommerce to {major}.{minor} or later, or payments would go unseen"
@@ -80,7 +89,7 @@ impl WooCommerce {
         };
         match tested.await {
             Err(CallError { code: KEY_REFUSED, .. }) => report.add("key_refused", None),
-            Err(CallError { code, .. }) if [READ_ONLY, TOO_OLD.code].contains(&code) => {
+            Err(CallError { code, .. }) if [READ_ONLY, BLOCKED, TOO_OLD.code].contains(&code) => {
                 report.add(code, None);
             }
             other => other?,
@@ -147,6 +156,10 @@ impl WooCommerce {
         sale: &SampleSale,
         report: &mut CheckoutReport,
     ) -> Result<bool, CallError> {
+        let route = "/settings/tax/woocommerce_prices_include_tax";
+        let includes_tax = self.client.get_optional(permit, route, &[]).await["value"]
+            .as_str()
+            .map(|it| it == "yes");
         let mut can_order = true;
         for (line, units) in sale.cart.lines.iter().zip(&sale.units) {
             let sku = Some(line.sku.as_str());
@@ -162,6 +175,9 @@ impl WooCommerce {
                     if parent.is_some_and(|it| product.lacks_option_of(&it)) {
                         report.warnings.push(CheckoutFinding::of("any_option", sku));
                     }
+                    report
+                        .warnings
+                        .extend(includes_tax.and_then(|it| price_warning(sale, line, product, it)));
                     let units = f64::from(u32::try_from(*units).unwrap_or(u32::MAX));
                     if product.stock_quantity.is_some_and(|it| it < units) {
                         report.add("stock_too_low", sku);
@@ -188,8 +204,8 @@ impl WooCommerce {
         self.client.get(permit, &route, &[]).await.map(Some)
     }
 
-    /// Creates a real order, checks its total and its payment page, and deletes it again. Adds
-    /// problems to `report`. A failed deletion is only a warning.
+    /// Creates a real order, checks its total and its payment page, cancels it as a sale would, and
+    /// deletes it. Adds problems to `report`. A failed deletion is only a warning.
     async fn test_order(
         &self,
         permit: &Permit<'_>,
@@ -210,9 +226,11 @@ impl WooCommerce {
             report.add(fault, None);
         }
         report.has_ordered = true;
-        let route = format!("/orders/{}", made.id);
-        if self.client.write::<Value>(permit, (Method::DELETE, &route), Value::Null).await.is_err()
-        {
+        let canceled = self.set_status(permit, made.id, "cancelled").await;
+        if !canceled.is_ok_and(|it| it.status == "cancelled") {
+            report.add("cannot_cancel", None);
+        }
+        if self.client.delete(permit, &format!("/orders/{}", made.id)).await.is_err() {
             let number = made.number.unwrap_or_else(|| made.id.to_string());
             report.warnings.push(CheckoutFinding::of("test_order_left", None).with_value(&number));
         }
@@ -248,6 +266,29 @@ impl WooCommerce {
         }
         Some("pay_page_unusable")
     }
+}
+
+/// Returns a warning if WooCommerce sells a product for another price than the sale, as after an import of
+/// prices without tax. `includes_tax` says how prices are entered there. Both shops are taken to have the
+/// same tax rate, which the test order checks.
+fn price_warning(
+    sale: &SampleSale,
+    line: &CartLine,
+    product: &Product,
+    includes_tax: bool,
+) -> Option<CheckoutFinding> {
+    // Our price then lacks a tax whose rate we do not know.
+    if sale.adds_tax && includes_tax {
+        return None;
+    }
+    let currency = sale.cart.currency;
+    let theirs =
+        product.price_with_tax(currency, if includes_tax { 0 } else { line.tax_basis_points })?;
+    (theirs.abs_diff(line.unit_price) > 1).then(|| CheckoutFinding {
+        total: Some(MoneyBody::of(theirs, currency)),
+        expected_total: Some(MoneyBody::of(line.unit_price, currency)),
+        ..CheckoutFinding::of("price_differs", Some(&line.sku))
+    })
 }
 
 fn major_and_minor(version: &str) -> Option<(u32, u32)> {

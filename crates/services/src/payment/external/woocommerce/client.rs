@@ -1,16 +1,19 @@
 //! Requests to WooCommerce's REST API, past the caches, redirects and plugins in front of it.
+//!
+//! Only `GET` and `POST` are sent, because many hosts block the other methods.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::header::AUTHORIZATION;
-use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::outbound::WebUrl;
+use crate::payment::explanation;
 use crate::payment::external::driver::{ENDPOINT, KEY_REFUSED};
 use crate::payment::gateway::{CallError, Failure};
 use crate::payment::http::{Content, HttpClient, Outgoing, Reply};
@@ -19,6 +22,10 @@ use crate::payment::limiter::Permit;
 
 pub(super) const REDIRECTED: &str = "redirected";
 pub(super) const READ_ONLY: &str = "key_read_only";
+/// Something in front of the API, such as a firewall, has refused a write.
+pub(super) const BLOCKED: &str = "request_blocked";
+/// PHP has failed during a write.
+pub(super) const CRASHED: &str = "server_error_500";
 pub(super) const UNREADABLE: CallError =
     CallError { code: "reply_unreadable", kind: Failure::Unknown };
 /// How many brackets of a PHP warning are skipped on the way to the JSON.
@@ -72,7 +79,7 @@ impl Client {
         route: &str,
         query: &[(&str, &str)],
     ) -> Result<T, CallError> {
-        self.success(self.read(permit, route, query).await?)
+        self.success(permit, self.read(permit, route, query).await?)
     }
 
     /// Sends a `GET` to an API route, and returns its JSON body, or `null` on any failure.
@@ -105,7 +112,7 @@ impl Client {
         };
         let is_plain = self.has_plain_permalinks.load(Ordering::Relaxed);
         let reply = send(is_plain).await?;
-        let first = self.response(&reply);
+        let first = self.response(permit, &reply);
         let is_page = matches!(reply.status.as_u16(), 200 | 300..=399 | 404);
         if first.is_ok() || !is_page {
             return first;
@@ -121,56 +128,68 @@ impl Client {
             return first;
         }
         self.has_plain_permalinks.store(!is_plain, Ordering::Relaxed);
-        self.response(&second)
+        self.response(permit, &second)
     }
 
-    /// Sends a write request to an API route, and deserializes the response. Any status but a
-    /// success is an error.
-    pub(super) async fn write<T: DeserializeOwned>(
+    /// Posts to an API route, and deserializes the response. Any status but a success is an error.
+    pub(super) async fn post<T: DeserializeOwned>(
         &self,
         permit: &Permit<'_>,
-        (method, route): (Method, &str),
+        route: &str,
         body: Value,
     ) -> Result<T, CallError> {
-        self.success(self.try_write(permit, (method, route), body).await?)
+        self.success(permit, self.try_post(permit, route, &[], body).await?)
     }
 
-    /// Sends a write request to an API route. A 401 or 403 is an error, but other 4xx responses of
-    /// the API are returned for the caller to inspect. A `DELETE` is permanent, and ignores `body`.
-    /// Also records or clears the incident about a read-only key.
-    pub(super) async fn try_write(
+    /// Deletes the object at an API route for good.
+    pub(super) async fn delete(&self, permit: &Permit<'_>, route: &str) -> Result<(), CallError> {
+        let query = [("_method", "DELETE"), ("force", "true")];
+        let response = self.try_post(permit, route, &query, serde_json::json!({})).await?;
+        self.success::<Value>(permit, response).map(drop)
+    }
+
+    /// Posts to an API route. A 401, a 403 and a firewall's page are errors, but other 4xx responses of
+    /// the API are returned for the caller to inspect. Also records or clears the incident about a key
+    /// that cannot write.
+    pub(super) async fn try_post(
         &self,
         permit: &Permit<'_>,
-        (method, route): (Method, &str),
+        route: &str,
+        query: &[(&str, &str)],
         body: Value,
     ) -> Result<Response, CallError> {
-        let (query, content) = if method == Method::DELETE {
-            (&[("force", "true")][..], Content::Nothing)
-        } else {
-            (&[][..], Content::Json(body))
-        };
         let target = self.target(route, query, self.has_plain_permalinks.load(Ordering::Relaxed));
-        let reply = self.http.send(permit, Outgoing::post(ENDPOINT, &target, content).by(method));
-        let reply = reply.await?;
-        // A read comes before every write, so the key itself was accepted. This has an incident of its
-        // own, which the next successful read does not clear.
-        if matches!(reply.status.as_u16(), 401 | 403) {
-            self.http.notes.failed(WRITE, READ_ONLY);
-            return Err(CallError { code: READ_ONLY, kind: Failure::Misconfigured });
-        }
-        if reply.status.is_success() {
-            self.http.notes.worked(WRITE);
-        }
-        self.response(&reply)
+        let request = Outgoing::post(ENDPOINT, &target, Content::Json(body));
+        let (reply, notes) = (self.http.send(permit, request).await?, &self.http.notes);
+        let is_api = json_in(&reply.body).is_some_and(|it| it["code"].is_string());
+        let (code, kind) = match reply.status.as_u16() {
+            // A firewall may object to one buyer's address alone, so this does not stop other calls at once.
+            403 | 405 | 406 if !is_api => (BLOCKED, Failure::NotSent),
+            401 | 403 => (READ_ONLY, Failure::Misconfigured),
+            500 => return Err(CallError { code: CRASHED, kind: Failure::Unknown }),
+            _ => {
+                if reply.status.is_success() {
+                    notes.worked(WRITE);
+                }
+                return self.response(permit, &reply);
+            }
+        };
+        // This has an incident of its own, which the next successful read does not clear.
+        notes.refused(WRITE, code, permit);
+        Err(CallError { code, kind })
     }
 
     /// Deserializes the body of a successful response. Otherwise records an incident, and fails.
-    pub(super) fn success<T: DeserializeOwned>(&self, response: Response) -> Result<T, CallError> {
+    pub(super) fn success<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        response: Response,
+    ) -> Result<T, CallError> {
         if matches!(response.status.as_u16(), 401 | 403) {
-            return Err(self.key_refused());
+            return Err(self.key_refused(permit));
         }
         if !response.status.is_success() {
-            self.http.notes.failed(REFUSAL, response.code());
+            self.http.notes.refused(REFUSAL, response.code(), permit);
             return Err(CallError::refused("refused"));
         }
         serde_json::from_value(response.body).map_err(|_| {
@@ -191,8 +210,8 @@ impl Client {
     }
 
     /// Records an incident about a rejected key, and returns the matching error.
-    fn key_refused(&self) -> CallError {
-        self.http.notes.failed(KEY, KEY_REFUSED);
+    fn key_refused(&self, permit: &Permit<'_>) -> CallError {
+        self.http.notes.refused(KEY, KEY_REFUSED, permit);
         CallError { code: KEY_REFUSED, kind: Failure::Misconfigured }
     }
 
@@ -217,7 +236,7 @@ impl Client {
     /// errors. Also remembers a redirect's target. A body without JSON is recorded as an incident:
     /// a refused key for a 401 or 403, or else an unreadable reply, which the next readable one
     /// clears.
-    fn response(&self, reply: &Reply) -> Result<Response, CallError> {
+    fn response(&self, permit: &Permit<'_>, reply: &Reply) -> Result<Response, CallError> {
         let (status, notes) = (reply.status, &self.http.notes);
         if status.is_server_error() {
             return Err(reply.failure());
@@ -228,11 +247,15 @@ impl Client {
         }
         let Some(body) = json_in(&reply.body) else {
             if matches!(status.as_u16(), 401 | 403) {
-                return Err(self.key_refused());
+                return Err(self.key_refused(permit));
             }
             notes.failed(REPLY, &format!("http_{}", status.as_u16()));
             return Err(UNREADABLE);
         };
+        if !status.is_success() {
+            // A warning of PHP may have kept the HTTP client from finding the explanation.
+            permit.set_explanation(explanation::of(&body));
+        }
         notes.worked(REPLY);
         Ok(Response { status, body })
     }

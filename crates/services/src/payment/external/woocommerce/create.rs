@@ -5,19 +5,18 @@ use std::time::{Duration, Instant};
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::kernel::currency::exponent;
 use firstcome_domain::value::Currency;
-use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::WooCommerce;
 use super::order::WooOrder;
-use crate::payment::external::driver::{Buyer, Cart};
-use crate::payment::gateway::CallError;
+use crate::payment::external::driver::Cart;
+use crate::payment::gateway::{Buyer, CallError};
 use crate::payment::incidents::SKU;
 use crate::payment::limiter::Permit;
 
-/// How long the products of a SKU are remembered, so that a rush asks for them once.
-const PRODUCTS_TIME: Duration = Duration::from_secs(10);
+/// How long products and settings are remembered, so that a rush does not ask for them with each order.
+const CACHE_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
@@ -30,9 +29,21 @@ pub(super) struct Product {
     pub(super) status: String,
     pub(super) stock_quantity: Option<f64>,
     attributes: Vec<Value>,
+    /// As the seller entered it, with or without tax. Plugins may turn the text into a number.
+    price: Value,
+    tax_status: String,
 }
 
 impl Product {
+    /// Returns the product's own price in minor units, after adding tax at this rate if the product is
+    /// taxable. Returns `None` if it has no price.
+    pub(super) fn price_with_tax(&self, currency: Currency, basis_points: u16) -> Option<i64> {
+        let price = self.price.as_f64().or_else(|| self.price.as_str()?.parse().ok())?;
+        let rate = if matches!(&*self.tax_status, "none" | "shipping") { 0 } else { basis_points };
+        let minor = 10_f64.powi(exponent(currency.as_str()).unwrap_or(2).into());
+        format!("{:.0}", price * minor * (1.0 + f64::from(rate) / 10_000.0)).parse().ok()
+    }
+
     /// Returns whether this variation leaves one of its parent's options at "Any", which
     /// WooCommerce then omits.
     pub(super) fn lacks_option_of(&self, parent: &Self) -> bool {
@@ -74,8 +85,7 @@ impl WooCommerce {
             body["shipping_lines"] =
                 json!([{ "method_id": "flat_rate", "method_title": "Shipping", "total": total }]);
         }
-        let post =
-            async |body| self.client.try_write(permit, (Method::POST, "/orders"), body).await;
+        let post = async |body| self.client.try_post(permit, "/orders", &[], body).await;
         if let Some(email) = &buyer.email {
             let mut with_email = body.clone();
             with_email["billing"]["email"] = json!(email);
@@ -83,10 +93,10 @@ impl WooCommerce {
             // WordPress refuses some valid addresses, such as those with an umlaut. It has made no
             // order then, and the buyer can still pay for one without an address.
             if response.code() != "rest_invalid_param" {
-                return self.client.success(response);
+                return self.client.success(permit, response);
             }
         }
-        self.client.success(post(body).await?)
+        self.client.success(permit, post(body).await?)
     }
 
     /// Returns the tax rate, in basis points, that `WooCommerce` will apply to the shipping fee.
@@ -99,9 +109,18 @@ impl WooCommerce {
         if of_goods == own {
             return own;
         }
-        let route = "/settings/tax/woocommerce_shipping_tax_class";
-        let class = self.client.get_optional(permit, route, &[]).await;
-        if class["value"] == "inherit" { of_goods } else { own }
+        let known =
+            self.inherits_tax.lock().filter(|it| it.0.elapsed() < CACHE_TIME).map(|it| it.1);
+        let inherits = if let Some(known) = known {
+            known
+        } else {
+            let route = "/settings/tax/woocommerce_shipping_tax_class";
+            let class = self.client.get_optional(permit, route, &[]).await;
+            *self.inherits_tax.lock() =
+                class["value"].as_str().map(|it| (Instant::now(), it == "inherit"));
+            class["value"] == "inherit"
+        };
+        if inherits { of_goods } else { own }
     }
 
     /// Builds the order's `line_items`, with net prices and the product ids that it looks up in the
@@ -111,7 +130,7 @@ impl WooCommerce {
         let mut items = Vec::new();
         for line in &cart.lines {
             // A line with an unknown SKU would be accepted, as a free one without a name.
-            let found = self.products(permit, &line.sku, PRODUCTS_TIME).await?;
+            let found = self.products(permit, &line.sku, CACHE_TIME).await?;
             let Some(product) = found.first().filter(|it| found.len() == 1 && !it.is_parent())
             else {
                 self.client.http.notes.failed(SKU, &line.sku);

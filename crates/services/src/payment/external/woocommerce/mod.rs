@@ -15,19 +15,19 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
-use http::{Method, StatusCode};
+use http::StatusCode;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 pub(super) use self::client::login;
-use self::client::{Client, UNREADABLE};
+use self::client::{BLOCKED, CRASHED, Client, UNREADABLE};
 use self::create::Product;
 pub use self::order::order_page;
 use self::order::{ORIGIN, STATUS_BEFORE_FLAG, WooOrder};
 use super::driver::{Answer, Cart, LinkRequest};
 use crate::payment::gateway::{CallError, Failure};
 use crate::payment::http::HttpClient;
-use crate::payment::incidents::{STATUS, VERSION};
+use crate::payment::incidents::{REFUSAL, STATUS, VERSION};
 use crate::payment::limiter::Permit;
 
 const TOO_OLD: CallError = CallError { code: "version_too_old", kind: Failure::Misconfigured };
@@ -42,6 +42,8 @@ pub(in crate::payment) struct WooCommerce {
     products: Mutex<BTreeMap<String, (Instant, Vec<Product>)>>,
     /// The states of each country, each with `code` and `name`.
     states: Mutex<BTreeMap<String, Vec<Value>>>,
+    /// Whether shipping is taxed like the goods, with the time at which that was read.
+    inherits_tax: Mutex<Option<(Instant, bool)>>,
 }
 
 impl WooCommerce {
@@ -50,17 +52,48 @@ impl WooCommerce {
             client: Client::new(http, path),
             products: Mutex::default(),
             states: Mutex::default(),
+            inherits_tax: Mutex::default(),
         }
     }
 
     /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
     /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order.
-    /// `Open` reuses an existing order. `Close` leaves an order alone that is paid or may stay open
-    /// for a bank transfer, `Flag` a closed one, and `Release` one that is not on hold. A custom
-    /// status that does not show whether the order is paid is recorded as an incident.
+    /// A custom status that does not show whether the order is paid is recorded as an incident.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
-        let LinkRequest { permit, call, order, link, .. } = *request;
-        let found = match (self.find(request).await?, call) {
+        let LinkRequest { permit, order, link, .. } = *request;
+        let found = if request.is_first_request {
+            self.open(request).await?
+        } else {
+            let changed = self.change(request, self.find(request).await?).await;
+            let Some(found) = changed.map_err(|error| self.about_one_order(permit, error))? else {
+                return Ok(Answer::NONE);
+            };
+            found
+        };
+        if found.has_unclear_status() {
+            self.client.http.notes.failed(STATUS, &found.status);
+        }
+        let (state, total) = (found.state(link.phase.is_flagged()), found.total_in(order.currency));
+        let (reference, attempt) =
+            (found.id.to_string(), found.attempt().filter(|_| !link.phase.is_flagged()));
+        let number = found.number.or_else(|| Some(reference.clone()));
+        Ok(Answer {
+            seen: ExternalOrderState { state, reference, number, total, shop: None },
+            url: found.payment_url,
+            attempt,
+        })
+    }
+
+    /// Carries out a request on the link's order as it was `found`, and returns the resulting order. `Open`
+    /// reuses an existing order. `Close` leaves an order alone that is paid or may stay open, `Flag` a
+    /// closed one, and `Release` one that is not on hold.
+    async fn change(
+        &self,
+        request: &LinkRequest<'_>,
+        found: Option<WooOrder>,
+    ) -> Result<Option<WooOrder>, CallError> {
+        let permit = request.permit;
+        Ok(Some(match (found, request.call) {
             (Some(found), LinkCall::Close) => self.close(request, found).await?,
             // The buyer has paid, but we have sold no units for that money. The order must not ship
             // until staff refund it or decide otherwise.
@@ -74,22 +107,22 @@ impl WooCommerce {
             }
             (Some(found), _) => found,
             (None, LinkCall::Open) => self.open(request).await?,
-            (None, _) => return Ok(Answer::NONE),
-        };
-        if found.has_unclear_status() {
-            self.client.http.notes.failed(STATUS, &found.status);
+            (None, _) => return Ok(None),
+        }))
+    }
+
+    /// Turns the failure of a write into a refusal if the order's own data may have caused it. The shop has
+    /// just answered a read, so it is not down, and the calls for other buyers must go on.
+    fn about_one_order(&self, permit: &Permit<'_>, error: CallError) -> CallError {
+        if ![BLOCKED, CRASHED].contains(&error.code) {
+            return error;
         }
-        let (state, total) = (found.state(link.phase.is_flagged()), found.total_in(order.currency));
-        let reference = found.id.to_string();
-        let number = found.number.or_else(|| Some(reference.clone()));
-        Ok(Answer {
-            seen: ExternalOrderState { state, reference, number, total, shop: None },
-            url: found.payment_url,
-        })
+        self.client.http.notes.refused(REFUSAL, error.code, permit);
+        CallError::refused(error.code)
     }
 
     /// Fetches the WooCommerce order of a payment link, or returns `None` if there is none.
-    /// Creating an order is not idempotent, so every call looks for an existing one first. A shop
+    /// Creating an order is not idempotent, so every call but the first looks for an existing one. A shop
     /// that is too old to search by our marker gives an error for `Open`, and `None` for any other
     /// call.
     async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
@@ -112,7 +145,7 @@ impl WooCommerce {
         {
             return Ok(None);
         }
-        let found: WooOrder = self.client.success(response)?;
+        let found: WooOrder = self.client.success(request.permit, response)?;
         if found.id == id { Ok(Some(found)) } else { Err(UNREADABLE) }
     }
 
@@ -144,7 +177,7 @@ impl WooCommerce {
         Ok(made)
     }
 
-    /// Cancels a `WooCommerce` order, unless it is paid or may stay open for a bank transfer, and
+    /// Cancels a `WooCommerce` order, unless it is paid or may stay open for its buyer's payment, and
     /// returns the resulting order. If the buyer paid just before this or an interrupted earlier
     /// cancellation, restores the paid status, because `WooCommerce` cancels without a refund. A
     /// bank transfer chosen at that moment puts the order back on hold, if it may stay open for
@@ -155,8 +188,10 @@ impl WooCommerce {
         found: WooOrder,
     ) -> Result<WooOrder, CallError> {
         let LinkRequest { permit, link, stays_open_for_transfer, .. } = *request;
+        let is_paying = found.attempt().is_some_and(|it| request.stays_open_for.contains(&it));
         let (canceled, was_finished_meanwhile) = match found.state(false) {
             LinkState::Paid | LinkState::Fulfilled => return Ok(found),
+            LinkState::Open | LinkState::OnHold if is_paying => return Ok(found),
             // The buyer has chosen a bank transfer, whose money may be on its way.
             LinkState::OnHold if stays_open_for_transfer => return Ok(found),
             LinkState::Open | LinkState::OnHold => {
@@ -186,7 +221,7 @@ impl WooCommerce {
             change["meta_data"] = json!([{ "key": STATUS_BEFORE_FLAG, "value": order.status }]);
         }
         let route = format!("/orders/{}", order.id);
-        let flagged = self.client.write(permit, (Method::PUT, &route), change).await?;
+        let flagged = self.client.post(permit, &route, change).await?;
         self.add_note(permit, order.id, FLAG_NOTE).await?;
         Ok(flagged)
     }
@@ -198,14 +233,12 @@ impl WooCommerce {
         status: &str,
     ) -> Result<WooOrder, CallError> {
         let route = format!("/orders/{id}");
-        self.client.write(permit, (Method::PUT, &route), json!({ "status": status })).await
+        self.client.post(permit, &route, json!({ "status": status })).await
     }
 
     async fn add_note(&self, permit: &Permit<'_>, id: u64, note: &str) -> Result<(), CallError> {
         let route = format!("/orders/{id}/notes");
-        let written =
-            self.client.write::<Value>(permit, (Method::POST, &route), json!({ "note": note }));
-        written.await.map(drop)
+        self.client.post::<Value>(permit, &route, json!({ "note": note })).await.map(drop)
     }
 
     /// Records an incident about a `WooCommerce` older than 9.9, and returns the matching error.

@@ -1,6 +1,6 @@
 //! An order as WooCommerce reports it, and its state in our terms.
 
-use firstcome_domain::payment::link::LinkState;
+use firstcome_domain::payment::link::{LinkAttempt, LinkState};
 use firstcome_domain::value::Currency;
 use firstcome_input::price;
 use serde::Deserialize;
@@ -26,6 +26,7 @@ pub(super) struct WooOrder {
     pub(super) total: Option<String>,
     pub(super) payment_url: Option<String>,
     payment_method: Option<String>,
+    transaction_id: Option<String>,
     date_paid: Option<String>,
     #[serde(default)]
     meta_data: Value,
@@ -43,6 +44,24 @@ impl WooOrder {
             // Plugins add statuses of their own, and a gateway can put a paid order back.
             _ if self.date_paid.is_some() => LinkState::Paid,
             _ => LinkState::Open,
+        }
+    }
+
+    /// Returns how far the buyer has got with paying for an order that is not paid, or `None` if they have
+    /// not begun, or have chosen a bank transfer. The payment page stores the payment method before it
+    /// calls the gateway.
+    pub(super) fn attempt(&self) -> Option<LinkAttempt> {
+        let method = self.payment_method.as_deref().unwrap_or_default();
+        let has_transaction = self.transaction_id.as_ref().is_some_and(|it| !it.is_empty());
+        let is_offline =
+            method.is_empty() || method == "cod" || TRANSFER_GATEWAYS.contains(&method);
+        match (self.state(false), self.status.as_str()) {
+            _ if self.date_paid.is_some() => None,
+            (LinkState::OnHold, _) if method == "bacs" => None,
+            (LinkState::OnHold, _) if has_transaction => Some(LinkAttempt::Authorized),
+            (LinkState::OnHold, _) => Some(LinkAttempt::Offline),
+            (LinkState::Open, _) | (_, "cancelled") if !is_offline => Some(LinkAttempt::UnderWay),
+            _ => None,
         }
     }
 

@@ -1,25 +1,27 @@
 //! The leader polls WooCommerce for changed orders. Its webhooks are not used, because they wait for cron
 //! and contain the buyer's address.
 //!
-//! Nothing from a list response is stored. If an order in it differs from our link, that order is fetched
-//! separately.
+//! A list can be older than the response to one of our own calls. So only a buyer's payment is taken from
+//! it, which a rush brings by the hundred. For any other difference, that order is fetched separately.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::rfc3339;
-use firstcome_domain::command::PaymentLook;
+use firstcome_domain::command::{LinkReport, PaymentLook};
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::CallKind;
-use firstcome_domain::payment::link::{LinkState, PaymentLink, Phase};
-use firstcome_domain::{Action, Command, Millis, View as _};
+use firstcome_domain::payment::link::{
+    ExternalOrderState, LinkCall, LinkState, PaymentLink, Phase,
+};
+use firstcome_domain::{Action, Command, Feature, Millis, View as _};
 use firstcome_raft::Node;
+use futures_util::future::join_all;
 
 use super::WooCommerce;
 use super::order::{ORIGIN, WooOrder};
 use crate::after_restore::runs_effects;
-use crate::payment::external::driver::{note_reach, now_ms, state_at};
+use crate::payment::external::driver::{attempt_at, note_reach, now_ms, report, state_at};
 use crate::payment::gateway::CallError;
 use crate::payment::limiter::{Limiter, Permit};
 
@@ -39,7 +41,7 @@ const OWN_STATUSES: [&str; 8] = [
     "failed",
     "checkout-draft",
 ];
-const FIELDS: &str = "id,status,created_via,date_paid,date_modified_gmt,total,currency";
+const FIELDS: &str = "id,status,created_via,date_paid,date_modified_gmt,total,currency,payment_method,transaction_id";
 
 /// Polls `WooCommerce` for changed orders while this node is the leader. `shop` returns the
 /// connected shop, if that is `WooCommerce`. Never returns.
@@ -56,13 +58,14 @@ pub(in crate::payment) async fn run(
             continue;
         };
         let since = *cursor.get_or_insert_with(|| now_ms() - LOOK_BACK_MS);
-        let passed = poll_changes(node, &shop, &limiter.permit(CallKind::Lookup), since).await;
-        cursor = note_reach(&shop.client.http.notes, passed).ok().or(cursor);
+        let permit = limiter.next_permit().await;
+        let passed = poll_changes(node, &shop, &permit, since).await;
+        cursor = note_reach(&shop.client.http.notes, &permit, passed).ok().or(cursor);
     }
 }
 
 /// Compares the `WooCommerce` orders modified after `since` (milliseconds since 1970) with our
-/// records. Schedules a lookup for those that differ, and cancels or holds duplicates. Returns the
+/// records. Records or looks up those that differ, and cancels or holds duplicates. Returns the
 /// `since` for the next poll, which stays early enough to see the differing orders again, for about
 /// `LOOK_BACK_MS` after their change.
 async fn poll_changes(
@@ -91,15 +94,23 @@ async fn poll_changes(
         let query: Vec<_> =
             query.into_iter().chain(statuses.as_deref().map(|it| ("status", it))).collect();
         let orders: Vec<WooOrder> = shop.client.get(permit, "/orders", &query).await?;
+        let mut actions = Vec::new();
         for order in &orders {
             let changed =
                 order.date_modified_gmt.as_ref().and_then(|it| rfc3339::parse(&format!("{it}Z")));
             let changed = changed.map_or(since, Millis::get);
             newest = newest.max(changed);
-            if !compare(node, shop, permit, order).await? {
-                first_open = first_open.min(changed.max(began - LOOK_BACK_MS));
+            match compare(node, order) {
+                Comparison::Same => continue,
+                // One order that cannot be changed must not hide the payments of all others.
+                Comparison::Duplicate if retire(shop, permit, order).await.is_ok() => continue,
+                Comparison::Duplicate | Comparison::Pending => {}
+                Comparison::Differs(action) => actions.push(*action),
             }
+            first_open = first_open.min(changed.max(began - LOOK_BACK_MS));
         }
+        // These orders are compared again, so a proposal that fails is repeated.
+        join_all(actions.into_iter().map(|it| node.propose(Command::by_node(it)))).await;
         if orders.len() < PAGE_ORDERS {
             break;
         }
@@ -117,47 +128,77 @@ async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<Str
     all.iter().any(|it| !OWN_STATUSES.contains(it)).then(|| all.join(","))
 }
 
-/// Compares a `WooCommerce` order with its payment link, and schedules a lookup if they differ. A
-/// duplicate order is canceled, or put on hold if it is paid. Returns `false` if the order must be
-/// compared again.
-async fn compare(
-    node: &Node,
-    shop: &WooCommerce,
-    permit: &Permit<'_>,
-    theirs: &WooOrder,
-) -> Result<bool, CallError> {
-    let Some((order, link)) = find_link(node, &theirs.created_via) else { return Ok(true) };
-    let Some(seen) = link.seen.as_ref().filter(|_| link.news.is_none()) else { return Ok(false) };
-    if !seen.reference.is_empty() && seen.reference != theirs.id.to_string() {
-        // A create request that timed out has made a duplicate order after all. No units are held for it.
-        match theirs.state(true) {
-            LinkState::Open => drop(shop.set_status(permit, theirs.id, "cancelled").await?),
-            LinkState::Paid => drop(shop.flag(permit, theirs).await?),
-            LinkState::Fulfilled | LinkState::OnHold | LinkState::Closed => {}
-        }
-        return Ok(true);
-    }
-    let state = state_at(node, theirs.state(link.phase.is_flagged()));
-    let has_same_total = theirs.total.is_none() || theirs.total_in(order.currency) == seen.total;
-    if state == seen.state && (has_same_total || state == LinkState::Closed) {
-        return Ok(true);
-    }
-    let action = Action::PaymentLook(PaymentLook { order: order.id, reason: None });
-    node.propose(Command::by_node(action)).await.map_err(|_| CallError::refused("not_recorded"))?;
-    Ok(false)
+/// How an order in WooCommerce relates to our records.
+enum Comparison {
+    /// Its state is recorded, or it is not ours.
+    Same,
+    /// A call about it is under way.
+    Pending,
+    /// A request that timed out has made it after all, and its link has another order. No units are held for it.
+    Duplicate,
+    /// This command brings our records up to date.
+    Differs(Box<Action>),
 }
 
-/// Finds our order and payment link for a `WooCommerce` order's `created_via` value. If the link
+fn compare(node: &Node, theirs: &WooOrder) -> Comparison {
+    let Some((order, number, link)) = find_link(node, &theirs.created_via) else {
+        return Comparison::Same;
+    };
+    let Some(seen) = &link.seen else { return Comparison::Pending };
+    if !seen.reference.is_empty() && seen.reference != theirs.id.to_string() {
+        return Comparison::Duplicate;
+    }
+    let (state, total) =
+        (state_at(node, theirs.state(link.phase.is_flagged())), theirs.total_in(order.currency));
+    let attempt = attempt_at(node, theirs.attempt());
+    let is_held = state == LinkState::OnHold && link.phase == Phase::Offered;
+    let has_same_total =
+        theirs.total.is_none() || total == seen.total || state == LinkState::Closed;
+    if state == seen.state
+        && has_same_total
+        && (!is_held || attempt == order.payment.attempt_at(number))
+    {
+        return Comparison::Same;
+    }
+    let is_payment = (state.is_paid() && link.may_be_paid()) || (is_held && link.news.is_none());
+    let action = if is_payment && total.is_some() && node.level().has(Feature::ComparedStates) {
+        let seen = ExternalOrderState { state, total, ..seen.clone() };
+        report(
+            LinkReport { order: order.id, link: number, call: LinkCall::Poll, seen, url: None },
+            attempt,
+        )
+    } else if link.news.is_some() {
+        return Comparison::Pending;
+    } else {
+        Action::PaymentLook(PaymentLook { order: order.id, reason: None })
+    };
+    Comparison::Differs(action.into())
+}
+
+/// Cancels a duplicate order, or puts it on hold if it is paid.
+async fn retire(
+    shop: &WooCommerce,
+    permit: &Permit<'_>,
+    order: &WooOrder,
+) -> Result<(), CallError> {
+    match order.state(true) {
+        LinkState::Open => shop.set_status(permit, order.id, "cancelled").await.map(drop),
+        LinkState::Paid => shop.flag(permit, order).await.map(drop),
+        LinkState::Fulfilled | LinkState::OnHold | LinkState::Closed => Ok(()),
+    }
+}
+
+/// Finds our order, and the number and state of the payment link, for a `WooCommerce` order's `created_via` value. If the link
 /// has moved to an order that replaced an expired one, returns that order. Returns `None` if the
 /// value names no link of ours.
-fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, PaymentLink)> {
+fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, u32, PaymentLink)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
     let (mut id, number) = (payment.parse::<PaymentId>().ok()?.order(), number.parse().ok()?);
     loop {
         let order = node.read(|rows| rows.get::<Order>(id)).ok()??;
         let link = order.payment.extra.external.as_ref()?.link(number)?.clone();
         if link.phase != Phase::Moved {
-            return Some((order, link));
+            return Some((order, number, link));
         }
         id = order.extra.reinstated_as?;
     }

@@ -1,0 +1,67 @@
+//! The deadline comes while a buyer is at their bank or in a wallet, for a payment at Stripe.
+
+use serde_json::json;
+
+use crate::provider::Operation;
+use crate::support::days::advance;
+use crate::support::shop::{Buyer, Shop, eventually};
+
+const HOLD: u32 = 900;
+const GRACE: u32 = 120;
+
+/// Returns a buyer who was sent to their bank, once the deadline has passed and the shop has looked.
+async fn at_the_bank(shop: &Shop) -> Buyer<'_> {
+    let mut buyer = shop.buyer().await;
+    buyer.choose("stripe").await.is(201);
+    shop.stripe.books(|books| books.redirect(&buyer.reference));
+    let looks = shop.stripe.seen(Operation::Look).len();
+    advance(&shop.site, HOLD).await;
+    eventually(async || {
+        (shop.stripe.seen(Operation::Look).len() > looks).then_some(()).ok_or_else(String::new)
+    })
+    .await;
+    buyer.becomes(&json!({ "order_status": "payment_pending", "next_call": null })).await;
+    buyer
+}
+
+#[tokio::test]
+async fn a_buyer_who_approves_in_the_grace_period_keeps_the_unit_whether_or_not_they_return() {
+    let shop = Shop::start().await;
+    for returns in [true, false] {
+        let mut buyer = at_the_bank(&shop).await;
+        advance(&shop.site, GRACE - 30).await;
+        buyer.authorize();
+        if returns {
+            buyer.confirm().await.is(200);
+        } else {
+            advance(&shop.site, 30).await;
+        }
+        buyer.becomes(&json!({ "order_status": "paid" })).await;
+    }
+}
+
+#[tokio::test]
+async fn the_grace_period_is_given_once_and_nothing_is_captured_after_it() {
+    let shop = Shop::start().await;
+    let buyer = at_the_bank(&shop).await;
+    advance(&shop.site, GRACE).await;
+    buyer.becomes(&json!({ "order_status": "expired", "next_call": null })).await;
+    assert!(!shop.stripe.books(|books| books.authorize(&buyer.reference)));
+    buyer.confirm().await.is_problem(409, "order_not_payable");
+    assert!(shop.stripe.seen(Operation::Confirm).is_empty());
+}
+
+#[tokio::test]
+async fn a_buyer_whose_bank_has_refused_gets_no_grace_period() {
+    let shop = Shop::start().await;
+    let mut buyer = shop.buyer().await;
+    buyer.choose("stripe").await.is(201);
+    shop.stripe.books(|books| {
+        books.redirect(&buyer.reference);
+        books.decline(&buyer.reference);
+    });
+    shop.stripe.hold(Operation::Void);
+    advance(&shop.site, HOLD).await;
+    let ended = buyer.becomes(&json!({ "order_status": "expired" })).await;
+    assert_eq!(ended["next_call"], "void");
+}

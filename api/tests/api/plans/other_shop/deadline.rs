@@ -1,0 +1,136 @@
+//! The deadline comes while a buyer is paying in the other shop.
+
+use super::*;
+
+const GRACE: u32 = 120;
+
+/// Places an order whose buyer is at their bank when it is due, and waits until it has its grace period.
+async fn at_the_bank(pair: &Pair, buyer: &Person<'_>) -> (Value, usize) {
+    let (order, id) = pair.at_the_form(buyer).await;
+    pair.woo.books().finish(id, Gateway::AtBank);
+    let before = pair.shop.get(&path(&order["payment"], PAYMENTS, "")).await;
+    advance(&pair.shop.site, HOLD + 10).await;
+    eventually(async || {
+        let now = pair.shop.get(&path(&order["payment"], PAYMENTS, "")).await;
+        let has_grace = now["pay_by"] != before["pay_by"] && now["external"]["closing"] == false;
+        has_grace.then_some(()).ok_or_else(|| now.to_string())
+    })
+    .await;
+    assert_eq!(pair.woo.books().orders[id - 1]["status"], "pending");
+    (order, id)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_buyer_who_approves_at_the_bank_just_after_the_deadline_keeps_the_unit() {
+    let pair = Pair::start().await;
+    let (order, id) = at_the_bank(&pair, &pair.shop.person("ann").await).await;
+    pair.woo.books().approve(id);
+    pair.reads(&order, json!({ "order_status": "paid", "review": null })).await;
+    assert!(pair.woo.books().charged_unseen.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_payment_that_outlasts_the_grace_period_is_flagged_and_no_mail_denies_it() {
+    let pair = Pair::start().await;
+    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let (order, id) = at_the_bank(&pair, &ann).await;
+    shop.forget_mails().await;
+    advance(&shop.site, GRACE).await;
+    pair.until(&order, json!({ "review": "payment_interrupted" })).await;
+    pair.woo.books().approve(id);
+    advance(&shop.site, GRACE).await;
+    let ended = json!({ "order_status": "expired", "review": "payment_interrupted", "external": { "may_be_charged": true } });
+    pair.until(&order, ended).await;
+    pair.alarm("payment_review", "payment provider").await;
+    ann.mail().await.says(&["The time to pay", "may still have gone through"]);
+
+    // Staff find the money, and follow the remedy.
+    pair.woo.books().set(id, "processing");
+    pair.reads(&order, json!({ "review": "paid_late", "next_call": null })).await;
+    has(
+        &shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201),
+        &json!({ "status": "paid" }),
+    );
+    pair.until(&order, json!({ "review": null })).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cancellation_does_not_wait_for_the_bank_and_staff_can_close_its_review() {
+    let pair = Pair::start().await;
+    let ann = pair.shop.person("ann").await;
+    let (order, id) = pair.at_the_form(&ann).await;
+    // The buyer presses "Pay" between our read and our cancellation.
+    pair.woo.books().before_update = Some((id, Gateway::AtBank));
+    ann.act(&order, "/cancellations", json!({})).await.is(201);
+    pair.until(&order, json!({ "review": "payment_interrupted" })).await;
+    advance(&pair.shop.site, GRACE).await;
+    has_status(&pair.shop, &order, "canceled").await;
+    pair.close_review(&order).await;
+    pair.reads(&order, json!({ "review": null, "next_call": null })).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_authorised_card_keeps_its_unit_for_seven_days_and_is_no_transfer() {
+    let pair = Pair::start().await;
+    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
+    let [(captured, first), (forgotten, second)] =
+        [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
+    let external = json!({ "hold": "authorized", "awaiting_transfer": false, "closing": false });
+    let held = json!({ "order_status": "payment_pending", "review": "awaiting_capture", "external": external });
+    shop.forget_mails().await;
+    pair.woo.books().finish(first, Gateway::Authorized);
+    pair.until(&captured, held.clone()).await;
+    pair.click(&ann, &captured).await.is_problem(409, "payment_in_progress");
+    // This one is authorised only just before the deadline.
+    pair.woo.books().finish(second, Gateway::Authorized);
+    advance(&shop.site, HOLD + 10).await;
+    pair.until(&forgotten, held.clone()).await;
+    pair.alarm("payment_review", "Capture the payment there").await;
+    ann.has_no_mail().await;
+
+    advance(&shop.site, 7 * DAY - 3_600).await;
+    pair.reads(&forgotten, held).await;
+    pair.woo.books().set(first, "processing");
+    pair.reads(&captured, json!({ "order_status": "paid", "review": null })).await;
+    advance(&shop.site, 3_600).await;
+    pair.until_there(second, "cancelled").await;
+    pair.until(&forgotten, json!({ "review": "payment_interrupted" })).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_bank_transfer_is_called_one() {
+    let pair = Pair::start().await;
+    let ann = pair.shop.person("ann").await;
+    for (gateway, hold) in [(Gateway::Transfer, "transfer"), (Gateway::Cheque, "other")] {
+        let (order, id) = pair.at_the_form(&ann).await;
+        pair.woo.books().finish(id, gateway);
+        pair.reads(
+            &order,
+            json!({ "review": null, "external": { "hold": hold, "awaiting_transfer": true } }),
+        )
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_gateways_fee_does_not_cancel_the_order_under_its_buyer() {
+    let pair = Pair::start().await;
+    let (order, id) = pair.at_the_form(&pair.shop.person("ann").await).await;
+    pair.woo.books().finish(id, Gateway::AtBank);
+    pair.woo.books().set_total(id, "136.80");
+    pair.reads(&order, json!({ "external": { "state": "open", "total": euros(13_680) } })).await;
+    pair.woo.books().approve(id);
+    pair.reads(&order, json!({ "order_status": "payment_pending", "review": "total_differs" }))
+        .await;
+    assert!(pair.woo.books().charged_unseen.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn level_5_cancels_at_the_deadline_and_stores_no_attempt() {
+    let pair = Pair::start_at(Level::FIFTH, None).await;
+    let (order, id) = pair.at_the_form(&pair.shop.person("ann").await).await;
+    pair.woo.books().finish(id, Gateway::AtBank);
+    advance(&pair.shop.site, HOLD).await;
+    pair.until(&order, json!({ "review": null, "external": { "state": "closed" } })).await;
+}

@@ -1,0 +1,64 @@
+//! Gives a buyer back the time that they waited for a payment link. From level 6 on.
+//!
+//! The deadline moves by the length of the wait, so the buyer has as much time left as when they asked. All
+//! waits of an order together move it by at most `outage_grace_max_ms`.
+
+use super::grace::hold_until;
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Millis;
+use crate::order::row::{Order, Status};
+
+/// Every link takes a moment, which is not worth an event.
+const NOTICED_MS: i64 = 1_000;
+/// The least by which a deadline moves while the buyer is still waiting.
+const STEP_MS: i64 = 60_000;
+
+/// Starts to count the wait, if the buyer has asked for a link and is not already waiting.
+pub(super) fn begin(draft: &Draft<'_>, order: &mut Order) {
+    let extra = &mut order.payment.extra;
+    if draft.has(Feature::PaymentGrace) && extra.external.as_ref().is_some_and(|it| it.is_asked) {
+        extra.grace.get_or_insert_default().waiting_since.get_or_insert(draft.now());
+    }
+}
+
+/// Gives the wait back if it has ended: the buyer has a link, or none is made until they ask again.
+pub(super) fn end_if_over(draft: &mut Draft<'_>, order: &mut Order) {
+    let extra = &order.payment.extra;
+    let Some(external) = &extra.external else { return };
+    if external.is_asked && !extra.comparison.as_ref().is_some_and(|it| it.awaits_click) {
+        return;
+    }
+    let is_live = order.status == Status::PaymentPending && external.ending.is_none();
+    let owed_ms = take_wait(draft, order, 0);
+    let Some(grace) = &mut order.payment.extra.grace else { return };
+    grace.waiting_since = None;
+    if let Some(pay_by) = order.pay_by.filter(|_| is_live && owed_ms >= NOTICED_MS) {
+        grace.given_back_ms = grace.given_back_ms.saturating_add(owed_ms);
+        hold_until(draft, order, pay_by.plus(owed_ms));
+    }
+}
+
+/// Returns the new deadline of a due order whose buyer has asked for a link and has none, which is `earliest`
+/// or later. Counts the difference as given back.
+pub(super) fn next_deadline(draft: &mut Draft<'_>, order: &mut Order, earliest: Millis) -> Millis {
+    let owed_ms = take_wait(draft, order, STEP_MS);
+    let (Some(pay_by), Some(grace)) = (order.pay_by, &mut order.payment.extra.grace) else {
+        return earliest;
+    };
+    let end = earliest.max(pay_by.plus(owed_ms));
+    let moved_ms = end.get().saturating_sub(pay_by.get());
+    grace.given_back_ms = grace.given_back_ms.saturating_add(moved_ms);
+    end
+}
+
+/// Returns how much of the current wait is owed to the buyer, and counts the wait anew from now. The result
+/// is at least `least_ms` unless the order's limit is reached, and 0 if the buyer is not waiting.
+fn take_wait(draft: &mut Draft<'_>, order: &mut Order, least_ms: i64) -> i64 {
+    let Some(grace) = &mut order.payment.extra.grace else { return 0 };
+    let Some(since) = &mut grace.waiting_since else { return 0 };
+    let waited_ms = draft.now().get().saturating_sub(since.get());
+    *since = draft.now();
+    let left_ms = draft.settings().outage_grace_max_ms.saturating_sub(grace.given_back_ms);
+    waited_ms.max(least_ms).min(left_ms).max(0)
+}

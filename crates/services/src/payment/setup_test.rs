@@ -1,0 +1,178 @@
+//! Tests the connection to a provider by doing what a sale will do, and says what to change.
+
+use std::time::Duration;
+
+use firstcome_domain::payment::incident::IncidentReport;
+use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_storage::query::ReadView;
+use tokio::time::Instant;
+
+use super::Providers;
+use super::connection::Account;
+use super::external::driver::{CheckoutReport, SampleSale};
+use super::gateway::CallError;
+use super::incidents::{WEBHOOK, current};
+use super::limiter::Permit;
+use super::stripe::test_payment::{
+    CANNOT_CREATE, CLIENT_KEY_FOREIGN, CLIENT_KEY_REFUSED, CREATE_REFUSED,
+};
+use crate::outbound::check::TestFailure;
+
+/// How long a test waits for the event about its payment. Stripe usually sends one within three seconds.
+const WEBHOOK_WAIT: Duration = Duration::from_secs(8);
+const WEBHOOK_POLL: Duration = Duration::from_millis(50);
+/// `payments.external.rate` in the example configuration of releases up to 0.5.0.
+const FORMER_EXTERNAL_RATE: u64 = 2;
+
+const NO_WEBHOOK_SECRET: &str = "Stripe's webhook has no signing secret here, so the payment of a buyer who closes \
+    the tab is found only at their deadline: create the webhook (/manual/sell/stripe), and run \
+    `firstcome connection set stripe` with its secret.";
+const NO_WEBHOOK: &str = "Stripe's webhook did not arrive after the last test payment: check its URL, its events \
+    and its signing secret (/manual/sell/stripe), and run `firstcome connection test stripe`.";
+
+impl Providers {
+    /// Tests whether buyers could pay for a sale in the connected external shop, and reports each
+    /// problem. If `sale.makes_order` is set, this may create a test order there and remove or
+    /// close it again. Fails if no shop is connected, or it gives no usable answer.
+    pub async fn test_checkout(&self, sale: &SampleSale) -> Result<CheckoutReport, TestFailure> {
+        let link = self.link(Provider::External);
+        let detail = "No other shop is set: run `firstcome connection set external`.".to_owned();
+        let shop = link
+            .account()
+            .and_then(|it| it.other_shop)
+            .ok_or(TestFailure { code: "not_configured", detail })?;
+        let permit = link.limiter.permit(CallKind::Lookup);
+        shop.test_sale(&permit, sale).await.map_err(|CallError { code, .. }| {
+            let otherwise = || format!("The other shop gave no usable answer ({code})");
+            let detail = quoting(shop.remedy(code).unwrap_or_else(otherwise), &permit);
+            TestFailure { code, detail: detail + "." }
+        })
+    }
+
+    /// Looks up `payment` with an account's keys, or a dummy id if that is `None`. Returns whether the
+    /// provider has the payment. For an external shop, only the connection is tested, and success
+    /// gives `true`.
+    pub(crate) async fn test_lookup(
+        &self,
+        (provider, account): (Provider, &Account),
+        payment: Option<&str>,
+    ) -> Result<bool, TestFailure> {
+        let permit = self.link(provider).limiter.permit(CallKind::Lookup);
+        account.gateway.has_payment(&permit, payment).await.map_err(|error| {
+            match account.other_shop.as_ref().and_then(|it| it.remedy(error.code)) {
+                Some(remedy) => TestFailure { code: error.code, detail: quoting(remedy, &permit) },
+                None => failure(provider, &permit, &error),
+            }
+        })
+    }
+
+    /// Makes a test payment with an account's keys, if the provider has such payments. Fails if no buyer
+    /// could pay, and otherwise returns warnings.
+    pub(crate) async fn test_payment(
+        &self,
+        node: &Node,
+        (provider, account): (Provider, &Account),
+    ) -> Result<Vec<String>, TestFailure> {
+        let permit = self.link(provider).limiter.permit(CallKind::Lookup);
+        let currency = node.read(|rows| rows.shop().profile.currency).ok().flatten();
+        let mut warnings = account.gateway.test_payment(&permit, currency).await?;
+        warnings
+            .extend(account.gateway.lacks_webhook_secret().then(|| NO_WEBHOOK_SECRET.to_owned()));
+        Ok(warnings)
+    }
+
+    /// Returns whether the webhook of the account in use can be tested. The event may reach any node, so
+    /// the cluster must be able to record its arrival.
+    pub(crate) fn can_test_webhook(&self, node: &Node, provider: Provider) -> bool {
+        provider == Provider::Stripe
+            && node.level().has(Feature::ProviderSetup)
+            && self.gateway(provider).is_some_and(|it| !it.lacks_webhook_secret())
+    }
+
+    /// Makes a test payment with the account in use, and waits for the provider's event about it. If that
+    /// does not come, a warning is added, which the diagnosis repeats until an event arrives.
+    pub(crate) async fn test_payment_and_webhook(
+        &self,
+        node: &Node,
+        (provider, account): (Provider, &Account),
+    ) -> Result<Vec<String>, TestFailure> {
+        let code = Some("awaited".to_owned());
+        let report =
+            Action::IncidentReport(IncidentReport { provider, subject: WEBHOOK.into(), code });
+        let mut awaited = None;
+        if self.can_test_webhook(node, provider) {
+            awaited =
+                node.propose(Command::by_node(report)).await.ok().map(|it| it.decided.revision);
+        }
+        let mut warnings = self.test_payment(node, (provider, account)).await?;
+        let Some(awaited) = awaited else { return Ok(warnings) };
+        let has_arrived =
+            |rows: &ReadView| rows.applied().revision >= Some(awaited) && !awaits_webhook(rows);
+        let deadline = Instant::now() + WEBHOOK_WAIT;
+        while !node.read(has_arrived).unwrap_or(false) {
+            if Instant::now() >= deadline {
+                warnings.push(NO_WEBHOOK.to_owned());
+                break;
+            }
+            tokio::time::sleep(WEBHOOK_POLL).await;
+        }
+        Ok(warnings)
+    }
+
+    /// Returns advice about payment settings that work, but would cost buyers their units in a rush.
+    pub fn advice(&self, rows: &ReadView) -> Vec<String> {
+        let webhook = self.gateway(Provider::Stripe).and_then(|stripe| {
+            let is_missing = stripe.lacks_webhook_secret();
+            is_missing
+                .then_some(NO_WEBHOOK_SECRET)
+                .or_else(|| awaits_webhook(rows).then_some(NO_WEBHOOK))
+        });
+        let has_former_rate = self.options.external.limits.rate == FORMER_EXTERNAL_RATE;
+        let rate = (has_former_rate && self.offers(Provider::External)).then_some(
+            "payments.external.rate is 2, an old default at which 1,000 buyers wait ten minutes for their \
+             links: remove it, so that the other shop's speed sets the pace.",
+        );
+        webhook.into_iter().chain(rate).map(str::to_owned).collect()
+    }
+}
+
+/// Returns whether no event has arrived since the last test payment.
+fn awaits_webhook(rows: &ReadView) -> bool {
+    current(rows, Millis::MAX).iter().any(|(_, it)| it.subject == WEBHOOK)
+}
+
+/// Explains a failed call of a test, with its remedy and the provider's own words.
+pub(super) fn failure(provider: Provider, permit: &Permit<'_>, error: &CallError) -> TestFailure {
+    let remedy = match error.code {
+        "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",
+        "permission_missing" => "does not let this key read payments: give it that permission",
+        CANNOT_CREATE => {
+            "does not let this key create payments: give it write access to PaymentIntents"
+        }
+        CREATE_REFUSED => {
+            "refuses to create a payment: check in its dashboard that the account can take payments"
+        }
+        CLIENT_KEY_REFUSED => "refuses the publishable key: copy it again from its dashboard",
+        CLIENT_KEY_FOREIGN => {
+            "does not show this account's payments to the publishable key: copy both keys from the same account"
+        }
+        "connect_failed" | "connect_timeout" | "tls_failed" => {
+            "cannot be reached from this node: check its firewall, DNS and ca-certificates"
+        }
+        _ => "gave no usable answer: try again later",
+    };
+    TestFailure {
+        code: error.code,
+        detail: quoting(format!("{} {remedy}", provider.as_str()), permit),
+    }
+}
+
+/// Appends what the provider said about the last request of a call, if it said anything.
+fn quoting(text: String, permit: &Permit<'_>) -> String {
+    match permit.explanation() {
+        Some(words) => format!("{text} (it says: \"{words}\")"),
+        None => text,
+    }
+}
