@@ -65,6 +65,7 @@ async fn woocommerce_products_arrive_with_variations_and_todays_price() {
         "stock_of_parent [3]",
         "sale_price [4]",
         "more_pictures [3]",
+        "tax_included [2,4,6,7]",
     ];
     assert_eq!(notes(&done), expected);
     assert_eq!(

@@ -65,7 +65,7 @@ async fn the_order_page_says_why_the_provider_sent_the_buyer_back() {
     let site = shop_with(&stripe.options()).await;
     let (mut browser, _) = checkout(&site, "js.stripe.com").await;
     browser.open(&format!("{}?redirect_status=failed", browser.after("data-done=\""))).await;
-    browser.shows("The card could not be authenticated.");
+    browser.shows("It was not authorised.");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -115,7 +115,7 @@ async fn a_webhook_that_does_not_arrive_is_a_warning_until_an_event_comes() {
 
     assert!(shop.stripe.books(|books| books.refunds.is_empty()
         && books.intents.values().all(|it| it.status == "canceled")));
-    assert_eq!(shop.reconcile("stripe", shop.day).await["differences"], json!([]));
+    assert_eq!(shop.reconcile("stripe", shop.day).await["findings"], json!([]));
 }
 
 #[tokio::test]

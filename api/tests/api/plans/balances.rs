@@ -77,7 +77,7 @@ async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
     ann.mails().await;
     shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201);
     ann.mail().await.says(&[
-        "received ₩10,000 from you for your earlier order",
+        "earlier order, we have received ₩10,000",
         "Instead of paying it back",
         "placed it again",
         "₩8,000",

@@ -273,11 +273,7 @@ async fn a_buyer_who_withdrew_hears_that_the_parcel_had_left_and_gets_its_number
     pack(&shop, &order).await;
     assert_eq!(ann.withdraw(&order).await.0, "with_staff");
     decide(&shop, &order, json!({ "accept": true, "shipped": true })).await.is(201);
-    let Ok([shipped, to_return]) = <[Mail; 2]>::try_from(ann.mails().await) else {
-        panic!("expected two mails")
-    };
-    shipped.says(&["on its way"]);
-    to_return.says(&["return"]);
+    ann.mail().await.says(&["You are returning", "has already left us"]);
     shop.act(ORDERS, &order, "/shipments", json!({ "tracking_no": "12345678" })).await.is(201);
     ann.mail().await.says(&["12345678"]);
 }
@@ -308,5 +304,5 @@ async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_ma
 /// Marks `order` as being packed.
 async fn pack(shop: &Shop, order: &Value) {
     let request = shop.site.post("/v1/admin/order-packings").token(&shop.site.admin());
-    request.json(&json!({ "order_ids": [order["id"]] })).send().await.is(204);
+    assert_eq!(request.json(&json!({ "order_ids": [order["id"]] })).send().await.status, 204);
 }

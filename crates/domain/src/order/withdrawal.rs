@@ -268,11 +268,9 @@ impl Rule for WithdrawalDecide {
             statement.verdict.get_or_insert_with(|| verdict.clone());
         }
         if has_left {
-            order = Arc::unwrap_or_clone(if draft.has(Feature::MailFacts) {
-                transition(draft, order, Status::Shipping)
-            } else {
-                draft.quietly(|draft| transition(draft, order, Status::Shipping))
-            });
+            order = Arc::unwrap_or_clone(
+                draft.quietly(|draft| transition(draft, order, Status::Shipping)),
+            );
         }
         let order = if !self.accept {
             if label::is_packed(draft, &order) {

@@ -158,6 +158,7 @@ mail-order-return-requested = Ihre Rückgabe zu Bestellung { $order } wurde am {
 mail-order-return-items = Sie geben zurück:
 mail-order-return-send = Bitte senden Sie diese Artikel mit Ihrer Bestellnummer an { $shop } zurück.
 mail-order-return-send-to = Bitte senden Sie diese Artikel mit Ihrer Bestellnummer an:
+mail-order-return-in-transit = Das Paket hat uns bereits verlassen und ist vielleicht noch zu Ihnen unterwegs.
 mail-order-return-next = Wir schreiben Ihnen wieder, wenn wir Ihre Rückgabe bearbeitet haben.
 mail-order-return-rejected-subject = Ihre Rückgabe zu Bestellung { $order } bei { $shop } wurde abgelehnt
 mail-order-return-rejected = Leider können wir die Rückgabe zu Bestellung { $order } nicht annehmen.

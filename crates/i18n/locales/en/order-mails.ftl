@@ -102,6 +102,7 @@ mail-order-return-items = You are returning:
 mail-order-return-send = Please send these items back to { $shop }, with your order number.
 # The seller's address follows.
 mail-order-return-send-to = Please send these items, with your order number, to:
+mail-order-return-in-transit = The parcel has already left us, so it may still be on its way to you.
 mail-order-return-next = We will write again when we have processed your return.
 
 mail-order-return-rejected-subject = Your return of order { $order } at { $shop } was declined
@@ -169,7 +170,7 @@ order-all-waits = Everything is sent in one parcel, so it all waits for the pre-
 mail-order-balance-subject = Order { $order } at { $shop } is not fully paid yet
 mail-order-address-subject = We still need your address for order { $order } at { $shop }
 mail-order-received-so-far = So far, we have received { $amount } for order { $order }.
-mail-order-carried-over = We have received { $amount } from you for your earlier order. Instead of paying it back, we are counting it towards your new order.
+mail-order-carried-over = For your earlier order, we have received { $amount } from you. Instead of paying it back, we are counting it towards your new order.
 mail-order-still-missing = { $amount } is still missing.
 mail-order-rest-by = Please pay the rest by { $time }.
 mail-order-correction-subject = A correction to order { $order } at { $shop }

@@ -80,6 +80,7 @@ mail-order-return-requested = 주문 { $order }의 반품 신청이 { $time }에
 mail-order-return-items = 반품 신청 상품:
 mail-order-return-send = 반품하실 상품을 주문 번호와 함께 { $shop } 측에 보내 주세요.
 mail-order-return-send-to = 반품하실 상품을 주문 번호와 함께 아래 주소로 보내 주세요.
+mail-order-return-in-transit = 상품이 이미 발송되어 아직 배송 중일 수 있습니다.
 mail-order-return-next = 반품이 처리되면 다시 안내해 드리겠습니다.
 
 mail-order-return-rejected-subject = { $shop } 반품 신청이 반려되었습니다 (주문 { $order })

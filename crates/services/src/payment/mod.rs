@@ -11,6 +11,7 @@
 //! - `options`, `credentials`: what the settings say, and the keys that they name
 //! - `connection`: keys that the cluster stores instead
 //! - `setup_test`: tests a connection by doing what a sale will do
+//! - `remedy`: says what to change after such a test has failed
 //! - `limiter`, `http`: rate limits, and the HTTP client
 //! - `callback`: which callbacks are worth a call
 //! - `incidents`, `explanation`, `alarms`: failures that an operator must know about
@@ -30,6 +31,7 @@ mod incidents;
 mod limiter;
 mod options;
 mod reconciler;
+mod remedy;
 mod sandbox;
 mod seeded;
 mod setup_test;

@@ -14,10 +14,7 @@ use super::connection::Account;
 use super::external::driver::{CheckoutReport, SampleSale};
 use super::gateway::CallError;
 use super::incidents::{WEBHOOK, current};
-use super::limiter::Permit;
-use super::stripe::test_payment::{
-    CANNOT_CREATE, CLIENT_KEY_FOREIGN, CLIENT_KEY_REFUSED, CREATE_REFUSED,
-};
+use super::remedy::{failure, quoting};
 use crate::outbound::check::TestFailure;
 
 /// How long a test waits for the event about its payment. Stripe usually sends one within three seconds.
@@ -141,38 +138,4 @@ impl Providers {
 /// Returns whether no event has arrived since the last test payment.
 fn awaits_webhook(rows: &ReadView) -> bool {
     current(rows, Millis::MAX).iter().any(|(_, it)| it.subject == WEBHOOK)
-}
-
-/// Explains a failed call of a test, with its remedy and the provider's own words.
-pub(super) fn failure(provider: Provider, permit: &Permit<'_>, error: &CallError) -> TestFailure {
-    let remedy = match error.code {
-        "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",
-        "permission_missing" => "does not let this key read payments: give it that permission",
-        CANNOT_CREATE => {
-            "does not let this key create payments: give it write access to PaymentIntents"
-        }
-        CREATE_REFUSED => {
-            "refuses to create a payment: check in its dashboard that the account can take payments"
-        }
-        CLIENT_KEY_REFUSED => "refuses the publishable key: copy it again from its dashboard",
-        CLIENT_KEY_FOREIGN => {
-            "does not show this account's payments to the publishable key: copy both keys from the same account"
-        }
-        "connect_failed" | "connect_timeout" | "tls_failed" => {
-            "cannot be reached from this node: check its firewall, DNS and ca-certificates"
-        }
-        _ => "gave no usable answer: try again later",
-    };
-    TestFailure {
-        code: error.code,
-        detail: quoting(format!("{} {remedy}", provider.as_str()), permit),
-    }
-}
-
-/// Appends what the provider said about the last request of a call, if it said anything.
-fn quoting(text: String, permit: &Permit<'_>) -> String {
-    match permit.explanation() {
-        Some(words) => format!("{text} (it says: \"{words}\")"),
-        None => text,
-    }
 }

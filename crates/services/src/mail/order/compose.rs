@@ -533,6 +533,9 @@ fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
         w.items("mail-order-return-items", Line::returning_units);
         w.items("mail-order-not-returnable", final_units);
         if order.needs_shipping() {
+            if order.stage().status == Status::Shipping {
+                w.say("mail-order-return-in-transit");
+            }
             w.return_address();
         }
         w.say("mail-order-return-next");

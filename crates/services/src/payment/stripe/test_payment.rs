@@ -16,14 +16,12 @@ use crate::payment::gateway::{CallError, name_in_path};
 use crate::payment::http::{Content, Outgoing};
 use crate::payment::limiter::Permit;
 use crate::payment::options::StripeMethods;
-use crate::payment::setup_test::failure;
+use crate::payment::remedy::{
+    CANNOT_CREATE, CLIENT_KEY_FOREIGN, CLIENT_KEY_REFUSED, CREATE_REFUSED, failure,
+};
 
 /// In minor units. The second is for currencies in which the first is below Stripe's minimum.
 const AMOUNTS: [i64; 2] = [5_000, 5_000_000];
-pub(in crate::payment) const CANNOT_CREATE: &str = "cannot_create";
-pub(in crate::payment) const CREATE_REFUSED: &str = "create_refused";
-pub(in crate::payment) const CLIENT_KEY_REFUSED: &str = "client_key_refused";
-pub(in crate::payment) const CLIENT_KEY_FOREIGN: &str = "client_key_of_other_account";
 
 impl Stripe {
     /// Makes a test payment, in `currency` if Stripe takes that. Fails if no buyer could pay, and otherwise
