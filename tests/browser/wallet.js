@@ -136,6 +136,8 @@ run(async () => {
   await sees(buyer, "It was not authorised");
   assert.doesNotMatch(await buyer.innerText("main"), /card/i);
   await record(buyer, "wallet-refused");
+  await advance(HOLD);
+  await becomes(refused.order, "expired");
 
   const late = await toTheWallet();
   await passDeadline(late.order);
