@@ -168,6 +168,8 @@ impl Check<'_> {
         let has_slipped = status == Status::Canceled && order.extra.had_label;
         if has_slipped {
             self.report.note(line.number, Note::WasCanceled);
+        } else if order.has_open_cancellation() {
+            self.report.note(line.number, Note::AskedToCancel);
         }
         let is_ready = status == Status::Paid
             || order.lacks_tracking_no()

@@ -24,6 +24,18 @@ async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
+async fn an_order_that_a_transfer_made_binding_stays_an_order_when_its_money_is_carried_over() {
+    let shop = bank_shop().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
+    transfer(&shop, &order, json!({ "amount": 1_000 })).await.is(201);
+    advance(&shop.site, 5 * DAY).await;
+    has_status(&shop, &order, "expired").await;
+    shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201);
+    assert_eq!(ann.get("/v1/orders", &order).await.get("reservation"), None);
+}
+
+#[tokio::test]
 async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed() {
     for is_reinstated in [true, false] {
         let shop = bank_shop().await;

@@ -301,6 +301,32 @@ async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_ma
     has(&report, &json!({ "notes": [{ "code": "was_canceled" }] }));
 }
 
+#[tokio::test]
+async fn the_acknowledgement_says_that_waiting_statements_do_not_add_up() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.buy(&[line_of(&lamp, 4)]).await;
+    pack(&shop, &order).await;
+    for units in [1, 2] {
+        ann.mails().await;
+        let part = json!({ "name": "Ann", "lines": [line_of(&lamp, units)] });
+        ann.act(&order, "/withdrawals", part).await.is(201);
+    }
+    ann.mail().await.says(&["2 x Lamp", "the highest number counts"]);
+}
+
+#[tokio::test]
+async fn a_shipment_file_names_an_order_whose_buyer_has_asked_to_cancel() {
+    let shop = offering().await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.buy(&[line_of(&lamp, 1)]).await;
+    pack(&shop, &order).await;
+    ann.act(&order, "/cancellation-requests", json!({})).await.is(201);
+    let file = format!("order_id,tracking_no\n{},12345678\n", order["id"].as_str().unwrap());
+    let report = crate::imports::imported(&shop.site, "shipments", &file).await;
+    has(&report, &json!({ "notes": [{ "code": "asked_to_cancel" }] }));
+}
+
 /// Marks `order` as being packed.
 async fn pack(shop: &Shop, order: &Value) {
     let request = shop.site.post("/v1/admin/order-packings").token(&shop.site.admin());

@@ -5,6 +5,7 @@ use crate::kernel::date::Date;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::{Order, Status};
+use crate::order::statement::WithdrawalEffect;
 use crate::shop::zone::ZoneOffsets;
 use crate::view::{RowSource, View as _};
 
@@ -14,8 +15,27 @@ pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     if !has_parcel_to_pack(order) || !view.level().has(Feature::Packing) {
         return None;
     }
-    let exported_at = || view.get::<Labels>(())?.exported_at(order);
-    order.extra.packed_at.or_else(|| exported_at().filter(|at| is_due(view, order, *at)))
+    let exported = || exported_at(view, order).filter(|at| is_due(view, order, *at));
+    order.extra.packed_at.or_else(exported)
+}
+
+/// Returns when an unshipped order was last exported for the courier. The file leaves out orders that
+/// wait for a decision, and from level 6 on such an export does not count for them.
+pub(super) fn exported_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
+    let is_left_out = |at| view.level().has(Feature::Packing) && awaited_decision(order, at);
+    view.get::<Labels>(())?.matching(order).find(|at| !is_left_out(*at))
+}
+
+/// Returns whether a withdrawal or a request to cancel was waiting for staff at the time `at`.
+fn awaited_decision(order: &Order, at: Millis) -> bool {
+    let statements = order.extra.withdrawals.iter();
+    let withdrawals = statements
+        .filter(|it| it.effect == WithdrawalEffect::WithStaff)
+        .map(|it| (it.at, &it.verdict));
+    let request = order.extra.cancellation.iter().map(|it| (it.at, &it.verdict));
+    withdrawals
+        .chain(request)
+        .any(|(asked, verdict)| asked < at && verdict.as_ref().is_none_or(|it| at < it.at))
 }
 
 /// Returns whether the order is paid, and this shop has yet to send its parcel.

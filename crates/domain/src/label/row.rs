@@ -57,16 +57,16 @@ impl LabelScope {
 pub struct Labels(pub Vec<(Millis, LabelScope)>);
 
 impl Labels {
-    /// Returns when the address of an order's parcel was last exported since the order became
-    /// `Paid`, and since staff last unpacked it. Returns `None` if it was not, if the order has another status now, or if this shop
-    /// sends no parcel for it.
-    pub fn exported_at(&self, order: &Order) -> Option<Millis> {
-        if order.status != Status::Paid || !order.has_parcel_here() {
-            return None;
-        }
-        let counts = |at: Millis| order.entered_at <= at && order.extra.unpacked_at < Some(at);
-        let mut since = self.0.iter().rev().take_while(|(at, _)| counts(*at));
-        since.find(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
+    /// Returns the times of the exports whose filters an order has matched since it became `Paid`,
+    /// and since staff last unpacked it, newest first. There are none if the order has another
+    /// status now, or if this shop sends no parcel for it.
+    pub(super) fn matching(&self, order: &Order) -> impl Iterator<Item = Millis> {
+        let has_parcel = order.status == Status::Paid && order.has_parcel_here();
+        let counts = move |at: Millis| {
+            has_parcel && order.entered_at <= at && order.extra.unpacked_at < Some(at)
+        };
+        let since = self.0.iter().rev().take_while(move |(at, _)| counts(*at));
+        since.filter(|(_, scope)| scope.covers(order)).map(|(at, _)| *at)
     }
 
     /// Records an address export made at `now`. It replaces earlier exports that have the same

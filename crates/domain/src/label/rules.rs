@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::packing::packed_at;
+use super::packing::{exported_at, packed_at};
 use super::row::{LabelScope, Labels};
 use crate::draft::Draft;
 use crate::journal::event::{Event, OrderEvent};
@@ -19,10 +19,9 @@ pub(crate) fn record(draft: &mut Draft<'_>, scope: &LabelScope) {
 
 /// Checks whether an order is paid but not yet shipped, and may already have a shipping label
 /// because its address was exported or its slip was printed.
-fn may_have_label(draft: &mut Draft<'_>, order: &Order) -> bool {
+fn may_have_label(draft: &Draft<'_>, order: &Order) -> bool {
     order.status == Status::Paid
-        && (draft.get::<Labels>(()).is_some_and(|labels| labels.exported_at(order).is_some())
-            || is_packed(draft, order))
+        && (exported_at(&draft.after(), order).is_some() || is_packed(draft, order))
 }
 
 /// Checks whether the order is being packed.
@@ -30,9 +29,16 @@ pub(crate) fn is_packed(draft: &Draft<'_>, order: &Order) -> bool {
     packed_at(&draft.after(), order).is_some()
 }
 
+/// Stores in the order since when it is being packed, if it is. Call this when the order begins to
+/// wait for staff, because the next export replaces the record of the last one and leaves the order
+/// out. The caller must write the order.
+pub(crate) fn keep_mark(draft: &Draft<'_>, order: &mut Order) {
+    order.extra.packed_at = packed_at(&draft.after(), order).or(order.extra.packed_at);
+}
+
 /// Checks whether a buyer's withdrawal from `units` (one count per line) must wait for staff, because
 /// the parcel may have left. Below feature level 6, only an export of those units has that effect.
-pub(crate) fn protects(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> bool {
+pub(crate) fn protects(draft: &Draft<'_>, order: &Order, units: &[u32]) -> bool {
     if draft.has(Feature::Packing) {
         is_packed(draft, order)
     } else {
@@ -42,7 +48,7 @@ pub(crate) fn protects(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> b
 
 /// Checks whether any of `units` (one count per line) are in a parcel that may already have a
 /// shipping label.
-pub(crate) fn concerns(draft: &mut Draft<'_>, order: &Order, units: &[u32]) -> bool {
+pub(crate) fn concerns(draft: &Draft<'_>, order: &Order, units: &[u32]) -> bool {
     order.lines.iter().zip(units).any(|(line, units)| *units > 0 && !line.extra.no_shipping)
         && may_have_label(draft, order)
 }

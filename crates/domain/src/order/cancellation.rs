@@ -124,6 +124,7 @@ impl Rule for CancellationAsk {
         if order.extra.cancellation.is_some() {
             return Err(Refusal::NotCancelable { status: order.status });
         }
+        label::keep_mark(draft, &mut order);
         order.extra.cancellation = Some(CancellationRequest { at: draft.now(), verdict: None });
         notify_of_change(draft, &order, OrderNotice::CancellationRequested);
         Ok(done(amend(draft, order, OrderEvent::CancellationRequested)))

@@ -564,6 +564,8 @@ impl Order {
             && self.paid_at().is_none()
             && self.payment.captures.is_empty()
             && self.payment.deposit() == 0
+            // Reinstating takes away the money that may have made the order binding.
+            && (self.extra.reinstated_as.is_none() || self.extra.bound.is_none())
     }
 
     /// Checks whether the order is an open reservation that its buyer has not committed to yet.

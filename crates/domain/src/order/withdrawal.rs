@@ -215,6 +215,7 @@ fn apply(
         }
         WithdrawalEffect::ReturnRequested => returns::include(draft, order, &units),
         WithdrawalEffect::WithStaff => {
+            label::keep_mark(draft, &mut order);
             for (line, units) in order.lines.iter_mut().zip(units) {
                 // Take the maximum, not the sum: a buyer who is waiting may repeat the withdrawal.
                 line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.max(units);

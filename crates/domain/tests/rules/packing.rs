@@ -126,3 +126,21 @@ fn a_granted_request_counts_as_left_in_a_draw() {
         assert_eq!((place.fate, interventions(&drop.outcome())), (PlaceStatus::Left, 0));
     }
 }
+
+#[test]
+fn an_export_that_leaves_out_a_waiting_order_neither_marks_it_nor_removes_its_mark() {
+    for is_unpacked in [false, true] {
+        let mut shop = with_paid_order(Shop::with_product());
+        let reject = CancellationReject { id: oid(1), reason: "It is made to order.".into() };
+        let mut steps = vec![(ADMIN, export()), (customer(1), ask(oid(1)))];
+        steps.extend(is_unpacked.then(|| (ADMIN, Action::OrderUnpack(OrderUnpack { id: oid(1) }))));
+        steps.extend([(ADMIN, export()), (ADMIN, Action::CancellationReject(reject))]);
+        for (actor, action) in steps {
+            shop.now += 1;
+            shop.done(actor, action);
+        }
+        assert_eq!(is_packed(&shop), !is_unpacked);
+        shop.done(ADMIN, export());
+        assert!(is_packed(&shop));
+    }
+}

@@ -74,6 +74,7 @@ word-import-note-free = The price is 0, so the product is free if it is listed. 
 word-import-note-no_price = The variant has no price and got the lowest of the others, so the product is a draft. To publish all such drafts, import the file again with the option “publish”.
 word-import-note-not_ours = Skipped: the line names no order of this shop.
 word-import-note-was_canceled = This order was canceled after its label was made. It stays canceled, and its buyer gets no mail, so stop the parcel or ask for it back.
+word-import-note-asked_to_cancel = The buyer has asked to cancel this order. Shipping it rejects that request.
 word-import-note-no_parcel = Skipped: the label was voided, or is for a return.
 word-import-note-unread_column = This column was not read.
 word-import-note-sale_dates = This column was not read, and could say when the sale price ends, so the product is a draft. If the sale is over, leave the column with the sale price out. To publish all such drafts, import the file again with the option “publish”.

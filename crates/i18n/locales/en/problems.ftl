@@ -140,7 +140,7 @@ problem-amount_overflow-title = Amount too large
 problem-amount_overflow-detail = The total of the order is too large.
 
 problem-not_cancelable-title = Not cancelable
-problem-not_cancelable-detail = This order cannot be canceled: it has been shipped or has ended, or its items are past the time for canceling.
+problem-not_cancelable-detail = This order cannot be canceled: it has been shipped or has ended, its items are past the time for canceling, or the shop has already rejected a request.
 
 problem-not_returnable-title = Not returnable
 problem-not_returnable-detail = An order can be returned from its shipment until its return window ends, if its products are returnable.

@@ -74,6 +74,7 @@ word-import-note-free = 가격이 0이므로 공개된 상품은 무료입니다
 word-import-note-no_price = 가격이 없는 옵션에 가장 낮은 가격을 적용하고 초안으로 가져옵니다. 이런 초안을 모두 공개하려면 “공개”(publish) 옵션을 켜고 파일을 다시 가져오세요.
 word-import-note-not_ours = 건너뜀: 이 쇼핑몰의 주문이 아닙니다.
 word-import-note-was_canceled = 운송장이 만들어진 뒤에 취소된 주문입니다. 취소 상태가 유지되고 구매자에게 메일이 가지 않으니, 배송을 중단하거나 회수하세요.
+word-import-note-asked_to_cancel = 구매자가 이 주문의 취소를 요청했습니다. 발송 처리하면 요청이 거절됩니다.
 word-import-note-no_parcel = 건너뜀: 취소되었거나 반품용인 운송장입니다.
 word-import-note-unread_column = 이 열은 읽지 않았습니다.
 word-import-note-sale_dates = 이 열은 읽지 않았으며 할인 기간일 수 있어 상품을 초안으로 만들었습니다. 할인이 끝났다면 할인 가격 열을 제외하세요. 이런 초안을 모두 공개하려면 “공개”(publish) 옵션을 켜고 파일을 다시 가져오세요.

@@ -73,6 +73,24 @@ async fn a_withdrawal_from_a_packed_order_refunds_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_withdrawal_form_says_that_a_second_statement_includes_the_first() {
+    let (site, lamp) = bank_shop(json!({ "withdrawal": true })).await;
+    let sale = on_sale(&site, &lamp).await;
+    let order = paid(&site, 1, &[(&sale, 3)]).await;
+    let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));
+    print_slips(&mut admin).await;
+    let form = path(&order, "/orders", "/withdrawals");
+    ann.open(&form).await;
+    ann.lacks("state the total");
+    let one = json!({ "name": "Ann", "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
+    let request = site.post(&format!("/v1{form}")).token(&site.customer(1)).key("one");
+    request.json(&one).send().await.is(201);
+    ann.open(&form).await;
+    ann.shows("Lamp × 1");
+    ann.shows("state the total");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_click_is_a_short_hold_and_an_old_page_reserves_again_after_a_cancellation() {
     let (site, lamp) = bank_shop(json!({})).await;
     let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));

@@ -13,6 +13,16 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
     w.say_exact_time("mail-withdrawal-received", statement.at);
     w.say_with("mail-withdrawal-statement", "name", name);
     w.items("mail-order-items", |line| units_in(statement, line));
+    let waits = |it: &&Withdrawal| {
+        matches!(it.effect, WithdrawalEffect::WithStaff | WithdrawalEffect::ReturnRequested)
+    };
+    let is_stated_twice = |line: &Line| {
+        let about_line = order.extra.withdrawals.iter().filter(|it| units_in(it, line) > 0);
+        units_in(statement, line) > 0 && about_line.filter(waits).count() > 1
+    };
+    if order.lines.iter().any(is_stated_twice) {
+        w.say("withdrawal-not-added");
+    }
     match statement.effect {
         WithdrawalEffect::Canceled => {
             if statement.units.iter().map(|it| u64::from(it.1)).sum::<u64>() > 1 {

@@ -3,7 +3,7 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::order::{NewWithdrawal, OrderBody};
+use firstcome_api_types::order::{LineBody, NewWithdrawal, OrderBody};
 use firstcome_api_types::withdrawal::WithdrawalBody;
 use firstcome_api_types::words::{OrderConcern, OrderStatus, WithdrawalEffect};
 use firstcome_i18n::text;
@@ -110,6 +110,7 @@ async fn statement<'v>(
         let content = html! {
             form method="post" action=(path(order)) {
                 (form::key()) (form::hidden("next", &path(order)))
+                (stated_so_far(v, order, &all))
                 p { (text!(v, "withdrawal-statement", id = order.name())) }
                 @if is_unpaid || all.iter().sum::<u32>() == 1 { p { (items(order)) } }
                 @else { (returns::inputs(v, order, &all)) }
@@ -122,6 +123,24 @@ async fn statement<'v>(
         };
         form_page(v, &text!(v, "withdrawal-title"), problem, &content)
     })
+}
+
+/// Renders the units that wait for staff or for their return, if the buyer could state more of the
+/// same item. A new statement includes them. `all` has the remaining units of each line.
+fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
+    let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
+    let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));
+    html! {
+        @if has_more {
+            div.waiting {
+                p {
+                    (text!(v, "withdrawal-so-far"))
+                    @for line in order.lines.iter().filter(|it| stated(it) > 0) { br; (line.full_name()) " × " (stated(line)) }
+                }
+                p { (text!(v, "withdrawal-not-added")) }
+            }
+        }
+    }
 }
 
 /// Submits the buyer's withdrawal, and redirects to the order's page.
