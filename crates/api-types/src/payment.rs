@@ -111,7 +111,8 @@ pub struct ExternalBody {
     /// captured yet, or for another payment such as a cheque. `state` is `open` meanwhile, and there is no link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<words::LinkHold>,
-    /// Present if the order here has ended unpaid, but the buyer may have been charged all the same.
+    /// Present if the buyer may have been charged for a payment that bought nothing, because the order
+    /// ended or its link was closed meanwhile.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_charged: bool,
     /// Present if the last link could not be offered, as when the other shop arrives at another total.
@@ -334,8 +335,9 @@ impl PaymentBody {
                         .as_ref()
                         .is_some_and(|it| *it != words::LinkHold::Authorized),
                     hold,
-                    may_be_charged: payment.status == PaymentStatus::Canceled
-                        && payment.may_be_paid_elsewhere(),
+                    may_be_charged: payment.was_interrupted()
+                        || (payment.status == PaymentStatus::Canceled
+                            && payment.may_be_paid_elsewhere()),
                     link_failed: all
                         .links
                         .iter()

@@ -45,10 +45,10 @@ use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Review, Unpayable,
 };
-use firstcome_domain::payment::grace::Grace;
 use firstcome_domain::payment::incident::Incidents;
 use firstcome_domain::payment::link::{ExternalOrderState, LinkAttempt, LinkCall, LinkState};
 use firstcome_domain::payment::reminder::Reminder;
+use firstcome_domain::payment::row::Grace;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
@@ -1398,6 +1398,7 @@ fn grace_actions() -> Vec<Action> {
     vec![
         Action::LinkAttemptReport(LinkAttemptReport { report, attempt: LinkAttempt::Authorized }),
         reported(ProviderReport::UnderWay),
+        reported(ProviderReport::Unanswered),
         reported(ProviderReport::Outdated { reference: "pi_400".into() }),
     ]
 }
@@ -1412,6 +1413,7 @@ pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, For
     let attempts = [LinkAttempt::UnderWay, LinkAttempt::Offline, LinkAttempt::Interrupted];
     order.payment.extra.review = Some(Review::PaymentInterrupted);
     order.payment.extra.grace = Some(Box::new(Grace {
+        was_held_for_lookup: true,
         was_given: true,
         was_held_for_capture: true,
         attempts: (1..).zip(attempts).collect(),

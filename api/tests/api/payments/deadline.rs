@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::provider::Operation;
+use crate::provider::{Fault, Operation};
 use crate::support::days::advance;
 use crate::support::shop::{Buyer, Shop, eventually};
 
@@ -64,4 +64,24 @@ async fn a_buyer_whose_bank_has_refused_gets_no_grace_period() {
     advance(&shop.site, HOLD).await;
     let ended = buyer.becomes(&json!({ "order_status": "expired" })).await;
     assert_eq!(ended["next_call"], "void");
+}
+
+#[tokio::test]
+async fn a_buyer_who_authorised_and_left_keeps_the_unit_while_stripe_refuses_the_final_lookup() {
+    let shop = Shop::start().await;
+    let mut buyer = shop.buyer().await;
+    buyer.choose("stripe").await.is(201);
+    buyer.authorize();
+    let looks = shop.stripe.seen(Operation::Look).len();
+    shop.stripe.always_fails(Fault::TooMany);
+    advance(&shop.site, HOLD).await;
+    // The second lookup shows that the failure of the first has been recorded.
+    eventually(async || {
+        let is_repeated = shop.stripe.seen(Operation::Look).len() > looks + 1;
+        is_repeated.then_some(()).ok_or_else(String::new)
+    })
+    .await;
+    advance(&shop.site, 600).await;
+    shop.stripe.works();
+    buyer.becomes(&json!({ "order_status": "paid" })).await;
 }

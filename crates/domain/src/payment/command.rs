@@ -239,6 +239,8 @@ pub enum ProviderReport {
         /// The provider's id for that object.
         reference: String,
     },
+    /// The final lookup has failed, so it is unknown whether the buyer authorised the payment in time.
+    Unanswered,
 }
 
 /// What the leader heard from a provider, and what a provider's callback said.

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::RefundId;
 use crate::kernel::value::Millis;
 
+/// The most characters in a provider's code for a decline or a failure.
+pub(super) const CODE_CHARS_MAX: usize = 64;
+
 /// One refund: pending, succeeded or failed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RefundEntry {

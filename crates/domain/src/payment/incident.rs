@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::facts::CODE_CHARS_MAX;
 use super::row::Provider;
-use super::settle::CODE_CHARS_MAX;
 use crate::kernel::feature::Feature;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;

@@ -1,7 +1,7 @@
 //! Recording an incident at a payment provider, or its end.
 
+use super::facts::CODE_CHARS_MAX;
 use super::incident::{IncidentReport, Incidents};
-use super::settle::CODE_CHARS_MAX;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::Actor;

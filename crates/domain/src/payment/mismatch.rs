@@ -70,7 +70,8 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
             }
             _ if order.payment.disputed_link() == Some(number) => Review::TotalDiffers,
             (phase, _) if phase.is_flagged() => Review::PaidLate,
-            (Phase::Offered, _) if attempt == Some(LinkAttempt::Authorized) => {
+            // The units stay held if the authorisation fails, so staff must still see the order.
+            (Phase::Offered, _) if attempt.is_some() && order.payment.was_authorized() => {
                 Review::AwaitingCapture
             }
             _ => return None,

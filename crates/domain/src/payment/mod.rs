@@ -15,6 +15,7 @@
 //!
 //! The files that are named for a feature level hold its frozen rules, which only older clusters run.
 
+mod attempts;
 pub mod balance;
 pub mod calls;
 pub(crate) mod captures;

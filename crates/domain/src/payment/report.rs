@@ -4,11 +4,11 @@
 use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};
 use super::events::publish;
-use super::facts::{Charge, Dispute, DisputeStatus, Review};
+use super::facts::{CODE_CHARS_MAX, Charge, Dispute, DisputeStatus, Review};
 use super::grace;
 use super::refunds::{self, REPORTED_MAX};
 use super::row::{PaymentStatus, Provider};
-use super::settle::{CODE_CHARS_MAX, capture, put_if_changed};
+use super::settle::{capture, put_if_changed};
 use super::state::{self, PROVIDER_REF_CHARS_MAX};
 use crate::draft::Draft;
 use crate::effect::rules as effect;
@@ -33,7 +33,7 @@ impl Rule for PaymentReport {
     fn since(&self) -> Level {
         match self.report {
             ProviderReport::Canceled { .. } => Feature::ProviderIncidents.level(),
-            ProviderReport::UnderWay => Feature::PaymentGrace.level(),
+            ProviderReport::UnderWay | ProviderReport::Unanswered => Feature::PaymentGrace.level(),
             ProviderReport::Outdated { .. } => Feature::ProviderSetup.level(),
             ProviderReport::News
             | ProviderReport::Authorized { .. }
@@ -75,6 +75,7 @@ impl Rule for PaymentReport {
                 }
             }
             ProviderReport::UnderWay => grace::give_at_final_lookup(draft, &mut order),
+            ProviderReport::Unanswered => grace::wait_for_final_lookup(draft, &mut order),
             ProviderReport::Outdated { reference } => {
                 if order.unused_reference(provider) == Some(reference) {
                     state::discard_method(&mut order.payment)?;
@@ -140,6 +141,7 @@ fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
         }
         ProviderReport::News
         | ProviderReport::UnderWay
+        | ProviderReport::Unanswered
         | ProviderReport::NotAttempted { .. }
         | ProviderReport::Unpayable(_) => return Ok(()),
     };

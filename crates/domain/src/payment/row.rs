@@ -6,11 +6,27 @@ use serde::{Deserialize, Serialize};
 
 use super::balance::Balance;
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
-use super::grace::Grace;
-use super::link::{Comparison, Ending, External, LinkCall};
+use super::link::{Comparison, Ending, External, LinkAttempt, LinkCall};
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Millis, Revision, Sealed};
+
+/// What an order remembers about its buyer's attempts to pay, and the extra time that they were given.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Grace {
+    /// The grace period was given, which happens only once.
+    pub was_given: bool,
+    /// The hold was extended for an authorised payment, which happens only once.
+    pub was_held_for_capture: bool,
+    /// The hold was extended because the final lookup failed, which happens only once.
+    pub was_held_for_lookup: bool,
+    /// The attempt at each payment link that has one, by the link's number.
+    pub attempts: BTreeMap<u32, LinkAttempt>,
+    /// The start of the buyer's wait for a link, as far as it has not been given back.
+    pub waiting_since: Option<Millis>,
+    /// How far waiting for links has moved the deadline.
+    pub given_back_ms: i64,
+}
 
 /// The status of a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -8,6 +8,7 @@ use super::checkout::require_address;
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
 use super::deposit::{self, Route};
 use super::events::{publish, publish_refund};
+use super::facts::CODE_CHARS_MAX;
 use super::row::{Capture, PaymentStatus, Provider, RefundState};
 use super::state::{PROVIDER_REF_CHARS_MAX, release};
 use super::transfer_checks::require_price;
@@ -136,9 +137,6 @@ impl Rule for PaymentResolve {
         resolve(draft, self)
     }
 }
-
-/// The most characters in a provider's code for a decline or a failure.
-pub(super) const CODE_CHARS_MAX: usize = 64;
 
 /// The decline code for an attempt that staff resolved from the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";

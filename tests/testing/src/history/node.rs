@@ -58,6 +58,7 @@ impl History {
             }),
             Some(Call::Void) => said(Settlement::Voided),
             Some(Call::Check { .. }) if self.chance(40) => reported(ProviderReport::UnderWay),
+            Some(Call::Check { .. }) if self.chance(20) => reported(ProviderReport::Unanswered),
             Some(Call::Confirm { .. } | Call::Lookup) if self.chance(30) => {
                 let declined = Settlement::Declined {
                     attempt,

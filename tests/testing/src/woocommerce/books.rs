@@ -43,6 +43,8 @@ pub struct Books {
     pub has_taxes_off: bool,
     /// Whether a placeholder replaces the payment page, as it does in a new installation.
     pub is_coming_soon: bool,
+    /// The gateways are turned on, but the payment page offers none of them.
+    pub lacks_gateway_keys: bool,
     /// The ids of the payment methods that are turned on.
     pub gateways: Vec<&'static str>,
     /// The shop's own currency.
@@ -227,9 +229,13 @@ impl Books {
                 200,
                 "<meta name='woo-coming-soon-page' content='yes'><script>update_order_review_nonce</script><h1>Great things are on the horizon</h1>",
             ),
+            Some(_) if self.lacks_gateway_keys || self.gateways.is_empty() => (
+                200,
+                r#"<form id="order_review"><ul class="wc_payment_methods methods"><li>None.</li></ul><input type="hidden" name="woocommerce_pay" value="1"></form>"#,
+            ),
             Some(order) if is_payable(order) => (
                 200,
-                r#"<form id="order_review"><input type="hidden" name="woocommerce_pay" value="1"></form>"#,
+                r#"<form id="order_review"><ul class="wc_payment_methods methods"><li><input type="radio" name="payment_method" value="card"></li></ul><input type="hidden" name="woocommerce_pay" value="1"></form>"#,
             ),
             Some(_) => (200, "<p>This order cannot be paid for.</p>"),
         }

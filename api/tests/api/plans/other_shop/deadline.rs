@@ -134,3 +134,56 @@ async fn level_5_cancels_at_the_deadline_and_stores_no_attempt() {
     advance(&pair.shop.site, HOLD).await;
     pair.until(&order, json!({ "review": null, "external": { "state": "closed" } })).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review() {
+    let pair = Pair::start().await;
+    let ann = pair.shop.person("ann").await;
+    for statuses in [&["processing", "failed"][..], &["failed"]] {
+        let (order, id) = pair.at_the_form(&ann).await;
+        pair.woo.books().finish(id, Gateway::Authorized);
+        pair.reads(&order, json!({ "review": "awaiting_capture" })).await;
+        {
+            // The gateway captures within the request that sets the order to `processing`.
+            let mut books = pair.woo.books();
+            statuses.iter().for_each(|status| books.set(id, status));
+        }
+        let failed = json!({ "order_status": "payment_pending", "review": "awaiting_capture", "external": { "state": "open" } });
+        pair.reads(&order, failed).await;
+        advance(&pair.shop.site, 7 * DAY + 10).await;
+        pair.until(&order, json!({ "external": { "state": "closed" } })).await;
+        advance(&pair.shop.site, GRACE).await;
+        has_status(&pair.shop, &order, "expired").await;
+        assert_eq!(pair.woo.books().orders[id - 1]["status"], "cancelled");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_buyer_whose_new_address_interrupts_their_payment_is_warned_before_they_pay_again() {
+    let pair = Pair::start().await;
+    let ann = pair.shop.person("ann").await;
+    let (order, id) = pair.at_the_form(&ann).await;
+    pair.woo.books().finish(id, Gateway::AtBank);
+    let moved = json!({ "address": { "recipient": "Ann", "line1": "Weg 2", "postcode": "10115", "city": "Berlin" } });
+    ann.send("PUT", &path(&order, "/v1/orders", "/address"), moved).await.is(200);
+    let warned =
+        json!({ "order_status": "payment_pending", "external": { "may_be_charged": true } });
+    pair.until(&order, warned).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_late_payment_in_a_sale_that_was_called_off_is_promised_only_a_refund() {
+    let pair = Pair::start().await;
+    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let sale = shop.site.sale_of(&pair.lamp, json!({ "units": 1 })).await;
+    let order = ann.order(&[line_of(&sale, 1)]).await;
+    let id = pair.form_of(&ann, &order).await;
+    shop.act(SALES, &sale, "/cancellations", json!({ "reason": "No stock." })).await.is(201);
+    pair.until(&order, json!({ "external": { "state": "closed" } })).await;
+    advance(&shop.site, GRACE).await;
+    has_status(shop, &order, "canceled").await;
+    shop.forget_mails().await;
+    pair.woo.books().pay(id);
+    pair.reads(&order, json!({ "review": "paid_late" })).await;
+    ann.mail().await.says(&["called off, so we will refund it"]).lacks(&["after all"]);
+}

@@ -114,7 +114,7 @@ async fn plain_permalinks_warnings_of_plugins_and_a_page_cache_do_no_harm() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
-    let cases: [(Change, &str, &str); 17] = [
+    let cases: [(Change, &str, &str); 18] = [
         (|_| {}, "", ""),
         (|it| it.products[0]["price"] = "129.90".into(), "", ""),
         (|it| it.products[0]["price"] = "139".into(), "", "price_differs"),
@@ -132,6 +132,7 @@ async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
         (|it| it.blocked.push("POST /"), "request_blocked", ""),
         (|it| it.gateways.push("bacs"), "", "transfer_not_held"),
         (|it| it.gateways.clear(), "no_payment_method", ""),
+        (|it| it.lacks_gateway_keys = true, "no_payment_method", ""),
         (|it| it.has_taxes_off = true, "taxes_off total_differs", ""),
         (|it| it.tax_basis_points = 700, "total_differs", ""),
         (|it| it.is_coming_soon = true, "coming_soon", ""),

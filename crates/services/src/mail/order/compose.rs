@@ -83,7 +83,12 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             "mail-order-correction-subject"
         }
         Topic::Changed(OrderNotice::PaidLate) => {
-            w.say("elsewhere-paid-late");
+            let is_called_off = order.lines.iter().any(|line| line.extra.is_called_off);
+            w.say(if is_called_off {
+                "elsewhere-paid-late-called-off"
+            } else {
+                "elsewhere-paid-late"
+            });
             "elsewhere-paid-late-subject"
         }
         Topic::Changed(OrderNotice::Reminder) => {

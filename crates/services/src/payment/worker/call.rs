@@ -18,6 +18,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::calls::LAST_START_MS;
 use firstcome_domain::payment::facts::{Charge, RefundStatus};
+use firstcome_domain::payment::grace::may_wait_for_lookup;
 use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Command, Done, Feature, Outcome, Revision, View};
@@ -194,11 +195,15 @@ impl ProviderCall<'_> {
         // Logs the start of the call, so that callbacks that came earlier need no call of their
         // own.
         let statement = if news.is_some() {
-            self.begun(inspected).await?
+            self.begun(inspected).await
         } else {
-            Some(observed(inspected).await?)
+            observed(inspected).await.map(Some)
         };
-        let Some(statement) = statement else { return Ok(Next::Nothing) };
+        if statement.is_err() && self.has(Feature::PaymentGrace) && may_wait_for_lookup(&self.order)
+        {
+            self.propose(self.report(ProviderReport::Unanswered)).await;
+        }
+        let Some(statement) = statement? else { return Ok(Next::Nothing) };
         if self.is_level_1() {
             let charge = self.unrecorded(&statement.charges).cloned();
             return Ok(charge.map_or(Next::Settle(Settlement::NoNews), |it| self.captured(it)));

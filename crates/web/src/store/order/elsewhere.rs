@@ -58,10 +58,15 @@ pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     } else {
         None
     };
+    let (closing, paid_late) = if order.lines.iter().any(|line| line.called_off) {
+        (text!(v, "elsewhere-closing-called-off"), text!(v, "elsewhere-paid-late-called-off"))
+    } else {
+        (text!(v, "elsewhere-closing"), text!(v, "elsewhere-paid-late"))
+    };
     Ok(html! {
-        @if it.closing { p.waiting { (text!(v, "elsewhere-closing")) } }
+        @if it.closing { p.waiting { (closing) } }
         @if it.total_differs && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-total-differs")) } }
-        @if it.paid_late && order.paid_at.is_none() { p.waiting { (text!(v, "elsewhere-paid-late")) } }
+        @if it.paid_late && order.paid_at.is_none() { p.waiting { (paid_late) } }
         @else if it.may_be_charged { p.waiting { (text!(v, "elsewhere-may-be-charged", shop = v.shop.name.as_str())) } }
         @if let Some((hold, pay_by)) = hold.zip(order.pay_by.as_ref()) {
             @let text = match hold {

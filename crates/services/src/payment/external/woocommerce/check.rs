@@ -23,6 +23,9 @@ const REDIRECTS_MAX: usize = 3;
 /// scripts too, so the bare names would also be found there.
 const PAY_FORM_MARKS: [&str; 3] =
     [r#""woocommerce_pay""#, "woocommerce-pay-nonce", r#"id="order_review""#];
+/// A gateway that is turned on but lacks its keys leaves the form's list of methods without an input.
+const METHOD_LIST: &str = r#"class="wc_payment_methods"#;
+const METHOD_INPUT: &str = r#"name="payment_method""#;
 const PLACEHOLDER_MARKS: [&str; 3] =
     ["woo-coming-soon-page", "woocommerce-coming-soon", "coming soon"];
 
@@ -222,7 +225,9 @@ impl WooCommerce {
             report.add(TOO_OLD.code, None);
         }
         report.compare_total(sale, made.total_in(sale.cart.currency));
-        if let Some(fault) = self.fault_of_pay_page(permit, &made).await {
+        if let Some(fault) = self.fault_of_pay_page(permit, &made).await
+            && report.findings.iter().all(|it| it.code != fault)
+        {
             report.add(fault, None);
         }
         report.has_ordered = true;
@@ -238,8 +243,8 @@ impl WooCommerce {
     }
 
     /// Fetches an order's payment page without credentials and follows redirects, as a buyer would.
-    /// Returns `None` if the page shows the payment form, the finding code `coming_soon` if it is a
-    /// placeholder, and otherwise `pay_page_unusable`, also if the request fails.
+    /// Returns `None` if a buyer could pay there. Otherwise returns the finding code `no_payment_method`,
+    /// `coming_soon` for a placeholder, or `pay_page_unusable`, also if the request fails.
     async fn fault_of_pay_page(
         &self,
         permit: &Permit<'_>,
@@ -255,7 +260,8 @@ impl WooCommerce {
             };
             let page = String::from_utf8_lossy(&reply.body).to_lowercase().replace('\'', "\"");
             if reply.status.is_success() && PAY_FORM_MARKS.iter().any(|it| page.contains(it)) {
-                return None;
+                let is_list_empty = page.contains(METHOD_LIST) && !page.contains(METHOD_INPUT);
+                return is_list_empty.then_some("no_payment_method");
             }
             if PLACEHOLDER_MARKS.iter().any(|it| page.contains(it)) {
                 return Some("coming_soon");

@@ -64,11 +64,12 @@ impl WooCommerce {
         let found = if request.is_first_request {
             self.open(request).await?
         } else {
-            let changed = self.change(request, self.find(request).await?).await;
+            let found = self.find(request).await?.map(|it| it.as_seen_from(order, link));
+            let changed = self.change(request, found).await;
             let Some(found) = changed.map_err(|error| self.about_one_order(permit, error))? else {
                 return Ok(Answer::NONE);
             };
-            found
+            found.as_seen_from(order, link)
         };
         if found.has_unclear_status() {
             self.client.http.notes.failed(STATUS, &found.status);
@@ -196,7 +197,8 @@ impl WooCommerce {
             LinkState::OnHold if stays_open_for_transfer => return Ok(found),
             LinkState::Open | LinkState::OnHold => {
                 let canceled = self.set_status(permit, found.id, "cancelled").await?;
-                let has_changed = canceled.payment() != found.payment();
+                let has_changed =
+                    !found.has_failed_capture && canceled.payment() != found.payment();
                 (canceled, has_changed)
             }
             LinkState::Closed => {

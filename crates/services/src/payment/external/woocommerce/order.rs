@@ -1,6 +1,7 @@
 //! An order as WooCommerce reports it, and its state in our terms.
 
-use firstcome_domain::payment::link::{LinkAttempt, LinkState};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::link::{LinkAttempt, LinkState, PaymentLink};
 use firstcome_domain::value::Currency;
 use firstcome_input::price;
 use serde::Deserialize;
@@ -13,7 +14,7 @@ pub(super) const STATUS_BEFORE_FLAG: &str = "firstcome_status_before_hold";
 /// The ids of WooCommerce's own gateways that put an order on hold until staff confirm the money.
 pub(super) const TRANSFER_GATEWAYS: [&str; 2] = ["bacs", "cheque"];
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct WooOrder {
     pub(super) id: u64,
     pub(super) status: String,
@@ -30,9 +31,27 @@ pub(super) struct WooOrder {
     date_paid: Option<String>,
     #[serde(default)]
     meta_data: Value,
+    /// The order had a payment date that [`Self::as_seen_from`] has dropped.
+    #[serde(skip)]
+    pub(super) has_failed_capture: bool,
 }
 
 impl WooOrder {
+    /// Drops the payment date if it comes from a failed capture of our `order`'s authorised payment.
+    /// WooCommerce sets that date when staff choose `processing`. The gateway captures only then, and
+    /// sets the order to `failed` if it cannot.
+    pub(super) fn as_seen_from(mut self, order: &Order, link: &PaymentLink) -> Self {
+        let is_unpaid_there = match self.status.as_str() {
+            "failed" | "pending" => true,
+            "cancelled" => link.state() == Some(LinkState::Open),
+            _ => false,
+        };
+        if is_unpaid_there && order.payment.was_authorized() && link.may_be_paid() {
+            self.has_failed_capture |= self.date_paid.take().is_some();
+        }
+        self
+    }
+
     /// Maps the order's `WooCommerce` status to a link state. `is_flagged` means that we have put
     /// the order on hold, so `on-hold` does not count as paid even if it has a payment date.
     pub(super) fn state(&self, is_flagged: bool) -> LinkState {

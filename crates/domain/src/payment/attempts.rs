@@ -1,0 +1,53 @@
+//! Records and reads a buyer's attempts to pay in the other shop. What follows from them is in `grace`.
+
+use super::link::{LinkAttempt, LinkCall, LinkState, PaymentLink};
+use super::row::Payment;
+
+impl Payment {
+    /// Returns how far the buyer has got with paying at the link with this number.
+    pub fn attempt_at(&self, number: u32) -> Option<LinkAttempt> {
+        self.extra.grace.as_ref()?.attempts.get(&number).copied()
+    }
+
+    /// Returns whether the order's hold was extended for a payment that was authorised in the other shop.
+    pub fn was_authorized(&self) -> bool {
+        self.extra.grace.as_ref().is_some_and(|it| it.was_held_for_capture)
+    }
+
+    /// Returns whether one of the order's links was closed while its buyer was paying there.
+    pub fn was_interrupted(&self) -> bool {
+        let mut attempts = self.extra.grace.iter().flat_map(|it| it.attempts.values());
+        attempts.any(|it| *it == LinkAttempt::Interrupted)
+    }
+
+    /// Returns whether the other shop or its gateway may have money for this order although the order was
+    /// not paid. The buyer must then not be told that no money was taken.
+    pub fn may_be_paid_elsewhere(&self) -> bool {
+        let Some(external) = &self.extra.external else { return false };
+        self.extra.grace.as_ref().is_some_and(|it| !it.attempts.is_empty())
+            || external.links.iter().any(PaymentLink::may_be_paid)
+            || external.has_flagged_payment()
+    }
+
+    /// Stores or removes the attempt at a link, whose `state` and attempt were reported in the response to
+    /// `call`. Closing a link interrupts its attempt, which stays interrupted while the link is closed.
+    pub(super) fn record_attempt(
+        &mut self,
+        (number, call): (u32, LinkCall),
+        state: LinkState,
+        reported: Option<LinkAttempt>,
+    ) {
+        let is_interrupted = self.attempt_at(number) == Some(LinkAttempt::Interrupted)
+            || (call == LinkCall::Close && reported.is_some());
+        let attempt = if state == LinkState::Closed && is_interrupted {
+            Some(LinkAttempt::Interrupted)
+        } else {
+            reported
+        };
+        if let Some(attempt) = attempt {
+            self.extra.grace.get_or_insert_default().attempts.insert(number, attempt);
+        } else if let Some(grace) = &mut self.extra.grace {
+            grace.attempts.remove(&number);
+        }
+    }
+}
