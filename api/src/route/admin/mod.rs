@@ -13,6 +13,7 @@ pub(crate) mod export;
 pub(crate) mod extension;
 pub(crate) mod image;
 pub(crate) mod import;
+mod interrupted;
 pub(crate) mod keys;
 pub(crate) mod ledger;
 pub(crate) mod message;

@@ -21,6 +21,7 @@ use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Feature, Permission, Refusal, Role, View as _};
 use firstcome_secrets::account::external_name;
 
+use super::interrupted;
 use super::order_filter::{FILTERS, OrderSearch};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, PageRequest};
@@ -112,9 +113,7 @@ routes! {
             ShopClosed, VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached,
             SoldOut, IdInUse,
         ],
-    } => |call| {
-        step(call, |expired| Action::OrderReinstate(OrderReinstate { expired, id: fresh_id() }))
-    };
+    } => reinstate;
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
@@ -194,10 +193,10 @@ pub(super) async fn act(call: &Call, action: Action) -> Result<ApiResponse, Prob
     answer(call, &call.propose(action).await?, "/v1/admin/orders")
 }
 
-async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<ApiResponse, Problem> {
-    let id = call.order_id().await?;
-    let EmptyBody {} = call.json()?;
-    act(&call, action(id)).await
+async fn reinstate(mut call: Call) -> Result<ApiResponse, Problem> {
+    let (expired, EmptyBody {}) = (call.order_id().await?, call.json()?);
+    interrupted::read_again(&mut call, expired).await?;
+    act(&call, Action::OrderReinstate(OrderReinstate { expired, id: fresh_id() })).await
 }
 
 async fn cancel(call: Call) -> Result<ApiResponse, Problem> {

@@ -355,7 +355,7 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Polls an order until it satisfies `is_done` or a short timeout passes, and in both cases returns
 /// the order and the revision read. Does not wait if too many requests already do.
-async fn when(
+pub(crate) async fn when(
     call: &Call,
     id: OrderId,
     is_done: impl Fn(&Order) -> bool,

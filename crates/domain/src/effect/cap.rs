@@ -89,6 +89,7 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
         | OrderNotice::BalanceChanged
         | OrderNotice::TransferReversed
         | OrderNotice::PaidLate
+        | OrderNotice::AuthorizationFailed
         // Only staff can cause these.
         | OrderNotice::Extended
         | OrderNotice::Reinstated

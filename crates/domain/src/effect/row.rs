@@ -197,6 +197,8 @@ pub enum OrderNotice {
     CancellationRequested,
     /// Staff rejected that request. From level 6 on.
     CancellationRejected,
+    /// Their authorised payment in the other shop has failed, so they must pay again. From level 6 on.
+    AuthorizationFailed,
 }
 
 /// One effect row.

@@ -54,6 +54,7 @@ pub(super) fn apply(
     link.news.take_if(|news| report.call == LinkCall::Read(*news));
     let seen = merged(link.seen.clone(), &report.seen);
     let (before, state) = (link.phase, seen.state);
+    let was_authorized = order.payment.attempt_at(report.link) == Some(LinkAttempt::Authorized);
     order.payment.record_attempt((report.link, report.call), state, attempt);
     link.phase = next_phase(draft, &order, &link, report, seen.total);
     link.seen = Some(seen);
@@ -82,6 +83,9 @@ pub(super) fn apply(
     } else if is_unpaid && state == LinkState::Closed && (before == Phase::Offered || is_disputed) {
         end_as_closed_there(draft, &mut order);
     } else if phase == Phase::Offered {
+        if was_authorized && state == LinkState::Open {
+            report_failed_authorization(draft, &mut order);
+        }
         match (state, attempt) {
             (_, Some(LinkAttempt::UnderWay)) => grace::give_at_link(draft, &mut order),
             (_, Some(LinkAttempt::Authorized)) => grace::hold_for_capture(draft, &mut order),
@@ -95,6 +99,15 @@ pub(super) fn apply(
         return Ok(transition(draft, order, Status::Confirmed));
     }
     Ok(end_or_continue(draft, order))
+}
+
+/// Mails a buyer whose authorised payment has failed, and lets its review open again if staff had
+/// closed it. The order keeps its units and its link, so that the buyer can pay again.
+fn report_failed_authorization(draft: &mut Draft<'_>, order: &mut Order) {
+    if let Some(comparison) = &mut order.payment.extra.comparison {
+        comparison.accepted.retain(|it| it.review != Review::AwaitingCapture);
+    }
+    notify_of_change(draft, order, OrderNotice::AuthorizationFailed);
 }
 
 /// Accepts the order's open mismatch with the external shop, if that is allowed, and schedules a

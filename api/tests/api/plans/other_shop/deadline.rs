@@ -44,9 +44,8 @@ async fn a_payment_that_outlasts_the_grace_period_is_flagged_and_no_mail_denies_
     pair.alarm("payment_review", "payment provider").await;
     ann.mail().await.says(&["The time to pay", "may still have gone through"]);
 
-    // Staff find the money, and follow the remedy.
+    // Staff find the money, and follow the remedy without waiting for the next poll.
     pair.woo.books().set(id, "processing");
-    pair.reads(&order, json!({ "review": "paid_late", "next_call": null })).await;
     has(
         &shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201),
         &json!({ "status": "paid" }),
@@ -143,6 +142,8 @@ async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review()
         let (order, id) = pair.at_the_form(&ann).await;
         pair.woo.books().finish(id, Gateway::Authorized);
         pair.reads(&order, json!({ "review": "awaiting_capture" })).await;
+        pair.close_review(&order).await;
+        pair.shop.forget_mails().await;
         {
             // The gateway captures within the request that sets the order to `processing`.
             let mut books = pair.woo.books();
@@ -150,6 +151,12 @@ async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review()
         }
         let failed = json!({ "order_status": "payment_pending", "review": "awaiting_capture", "external": { "state": "open" } });
         pair.reads(&order, failed).await;
+        ann.mail().await.says(&["could not be completed", "again"]);
+        // The payment date of the failed capture stays on the order.
+        pair.woo.books().finish(id, Gateway::Transfer);
+        let waiting =
+            json!({ "order_status": "payment_pending", "external": { "hold": "transfer" } });
+        pair.reads(&order, waiting).await;
         advance(&pair.shop.site, 7 * DAY + 10).await;
         pair.until(&order, json!({ "external": { "state": "closed" } })).await;
         advance(&pair.shop.site, GRACE).await;

@@ -91,6 +91,13 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             });
             "elsewhere-paid-late-subject"
         }
+        Topic::Changed(OrderNotice::AuthorizationFailed) => {
+            w.say("elsewhere-authorization-failed");
+            w.prices();
+            w.say_time("mail-order-reinstated-pay-by", order.pay_by?);
+            w.link("mail-order-link-pay");
+            return Some("elsewhere-authorization-failed-subject");
+        }
         Topic::Changed(OrderNotice::Reminder) => {
             match order.payment.deposit() {
                 0 if order.awaits_commitment() => w.say("mail-order-reserved"),
@@ -439,14 +446,14 @@ fn payment_failed(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 /// Writes the mail about an expired order or reservation.
 fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
-    w.say(if order.is_uncommitted() {
+    w.say(if order.payment.may_be_paid_elsewhere() {
+        "elsewhere-expired"
+    } else if order.is_uncommitted() {
         "mail-order-reservation-expired"
     } else if order.total == 0 || (order.lacks_address() && order.payment.captured() >= order.total)
     {
         // The order was free or fully paid, so only its address was missing.
         "mail-order-expired-free"
-    } else if order.payment.may_be_paid_elsewhere() {
-        "elsewhere-expired"
     } else {
         "mail-order-expired"
     });

@@ -54,6 +54,7 @@ impl Topic {
             | Self::Changed(BalanceChanged | Extended | Reinstated | Reminder | TotalChanged) => {
                 is_done
             }
+            Self::Changed(OrderNotice::AuthorizationFailed) => now.status != Status::PaymentPending,
             Self::Changed(AddressWanted) => is_done || !now.lacks_address(),
             Self::Changed(OrderNotice::TransferReversed) => {
                 then.status == Status::PaymentPending && now.status != Status::PaymentPending

@@ -49,5 +49,9 @@ pub(crate) fn order_events() -> Vec<OrderEvent> {
 }
 
 pub(crate) fn order_notices() -> Vec<OrderNotice> {
-    vec![OrderNotice::CancellationRequested, OrderNotice::CancellationRejected]
+    vec![
+        OrderNotice::CancellationRequested,
+        OrderNotice::CancellationRejected,
+        OrderNotice::AuthorizationFailed,
+    ]
 }

@@ -39,14 +39,15 @@ pub(super) struct WooOrder {
 impl WooOrder {
     /// Drops the payment date if it comes from a failed capture of our `order`'s authorised payment.
     /// WooCommerce sets that date when staff choose `processing`. The gateway captures only then, and
-    /// sets the order to `failed` if it cannot.
+    /// sets the order to `failed` if it cannot. The date then stays, also when the buyer's next attempt
+    /// puts the order on hold.
     pub(super) fn as_seen_from(mut self, order: &Order, link: &PaymentLink) -> Self {
         let is_unpaid_there = match self.status.as_str() {
             "failed" | "pending" => true,
-            "cancelled" => link.state() == Some(LinkState::Open),
+            "on-hold" | "cancelled" => !link.state().is_some_and(LinkState::is_paid),
             _ => false,
         };
-        if is_unpaid_there && order.payment.was_authorized() && link.may_be_paid() {
+        if is_unpaid_there && order.payment.was_authorized() && !link.phase.is_flagged() {
             self.has_failed_capture |= self.date_paid.take().is_some();
         }
         self
