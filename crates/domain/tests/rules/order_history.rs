@@ -219,7 +219,15 @@ fn assert_orders_keep_their_promises(step: &Step, context: &str) {
             "a request is left open {context}"
         );
         let Some(before) = change.before.as_ref().and_then(Order::from_any) else { continue };
-        assert!(before.pay_by <= now.pay_by, "the deadline moved earlier {context}");
+        // While an order waits for a provider before it ends, its deadline is only a timeout.
+        let has_timeout = |it: &Order| {
+            it.payment.extra.external.as_ref().is_some_and(|it| it.ending.is_some())
+                || (it.pay_by.is_some() && it.extra.final_lookup_until == it.pay_by)
+        };
+        assert!(
+            before.pay_by <= now.pay_by || has_timeout(before) || has_timeout(now),
+            "the deadline moved earlier {context}"
+        );
         assert!(before.extra.full_pay_by.is_some() || now.extra.full_pay_by.is_none(), "{context}");
         for time in [Order::shipped_at, Order::delivered_at] {
             assert!(
