@@ -64,12 +64,12 @@ impl WooCommerce {
         let found = if request.is_first_request {
             self.open(request).await?
         } else {
-            let found = self.find(request).await?.map(|it| it.as_seen_from(order, link));
+            let found = self.find(request).await?.map(|it| it.without_failed_capture(order, link));
             let changed = self.change(request, found).await;
             let Some(found) = changed.map_err(|error| self.about_one_order(permit, error))? else {
                 return Ok(Answer::NONE);
             };
-            found.as_seen_from(order, link)
+            found.without_failed_capture(order, link)
         };
         if found.has_unclear_status() {
             self.client.http.notes.failed(STATUS, &found.status);

@@ -31,7 +31,7 @@ pub(super) struct WooOrder {
     date_paid: Option<String>,
     #[serde(default)]
     meta_data: Value,
-    /// The order had a payment date that [`Self::as_seen_from`] has dropped.
+    /// The order had a payment date that [`Self::without_failed_capture`] has dropped.
     #[serde(skip)]
     pub(super) has_failed_capture: bool,
 }
@@ -41,7 +41,7 @@ impl WooOrder {
     /// WooCommerce sets that date when staff choose `processing`. The gateway captures only then, and
     /// sets the order to `failed` if it cannot. The date then stays, also when the buyer's next attempt
     /// puts the order on hold.
-    pub(super) fn as_seen_from(mut self, order: &Order, link: &PaymentLink) -> Self {
+    pub(super) fn without_failed_capture(mut self, order: &Order, link: &PaymentLink) -> Self {
         let is_unpaid_there = match self.status.as_str() {
             "failed" | "pending" => true,
             "on-hold" | "cancelled" => !link.state().is_some_and(LinkState::is_paid),

@@ -148,7 +148,7 @@ fn compare(node: &Node, theirs: &WooOrder) -> Comparison {
     if !seen.reference.is_empty() && seen.reference != theirs.id.to_string() {
         return Comparison::Duplicate;
     }
-    let theirs = theirs.clone().as_seen_from(&order, &link);
+    let theirs = theirs.clone().without_failed_capture(&order, &link);
     let (state, total) =
         (state_at(node, theirs.state(link.phase.is_flagged())), theirs.total_in(order.currency));
     let attempt = attempt_at(node, theirs.attempt());
