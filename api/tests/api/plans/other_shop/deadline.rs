@@ -147,7 +147,9 @@ async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review()
         {
             // The gateway captures within the request that sets the order to `processing`.
             let mut books = pair.woo.books();
-            statuses.iter().for_each(|status| books.set(id, status));
+            for status in statuses {
+                books.set(id, status);
+            }
         }
         let failed = json!({ "order_status": "payment_pending", "review": "awaiting_capture", "external": { "state": "open" } });
         pair.reads(&order, failed).await;
