@@ -124,8 +124,8 @@ async fn requests_responses_and_events_have_the_types_of_stripes_package() {
     for methods in [StripeMethods::Card, StripeMethods::Automatic] {
         let shop = Shop::start_with(|it| it.stripe.methods = methods, |it| it).await;
         exercise(&shop).await;
-        let test = shop.staff_post("/v1/cluster/connections/stripe/tests", &json!({})).await;
-        assert_eq!(test.is(200)["passed"], true);
+        let checked = shop.staff_post("/v1/cluster/connections/stripe/tests", &json!({})).await;
+        assert_eq!(checked.is(200)["passed"], true);
         let operations: BTreeSet<_> =
             shop.stripe.calls().iter().map(|call| call.operation).collect();
         assert_eq!(operations.len(), 6, "every kind of call: {operations:?}");
