@@ -49,8 +49,7 @@ fn jpeg(pixels: &DynamicImage, quality: u8) -> Result<Vec<u8>, Error> {
     let (width, height, mut file) = (side(pixels.width())?, side(pixels.height())?, Vec::new());
     let mut encoder = jpeg_encoder::Encoder::new(&mut file, quality);
     encoder.set_sampling_factor(SamplingFactor::R_4_2_0);
-    // Optimised Huffman tables would make the encoder write a separate scan for each colour component. That
-    // is valid, but some decoders garble it.
+    encoder.set_optimized_huffman_tables(true);
     let color = jpeg_encoder::ColorType::Rgb;
     encoder.encode(pixels.as_bytes(), width, height, color).map_err(Error::library)?;
     Ok(file)

@@ -53,14 +53,6 @@ fn assert_close(actual: [u32; 4], expected: [u8; 4]) {
 }
 
 #[test]
-fn a_jpeg_has_one_scan_for_all_colour_components() {
-    for made in make_sizes(&jpeg(&halves(900, 600, RED, BLUE), |_| ())).unwrap() {
-        let start_of_scan = |bytes: &&[u8]| *bytes == [0xff, 0xda];
-        assert_eq!(made.file.windows(2).filter(start_of_scan).count(), 1);
-    }
-}
-
-#[test]
 fn a_photo_gets_three_sizes_within_their_limits() {
     let sizes = make_sizes(&jpeg(&halves(1800, 1200, RED, BLUE), |_| ())).unwrap();
     let shapes: Vec<_> = sizes.iter().map(|it| (it.size, it.width, it.height)).collect();
