@@ -37,8 +37,6 @@ room-comes-back-mail = Sie behalten Ihren Platz. Wird wieder etwas frei und Sie 
 room-account-not-drawn = Nicht gezogen, Sie können noch nachrücken
 
 mail-order-reserved-subject = Für Sie reserviert bei { $shop }: { $order }
-mail-order-reservation-canceled-subject = Ihre Reservierung { $order } bei { $shop } wurde storniert
-mail-order-reservation-canceled = Ihre Reservierung { $order } wurde storniert. Die Artikel sind wieder freigegeben.
 mail-order-reservation-expired-subject = Ihre Reservierung { $order } bei { $shop } ist verfallen
 mail-order-reserved = Unter der Nummer { $order } haben wir für Sie reserviert:
 mail-order-complete-by = Die Reservierung ist unverbindlich. Wenn Sie bestellen möchten, schließen Sie die Bestellung bitte bis { $time } ab. Danach verfällt die Reservierung.

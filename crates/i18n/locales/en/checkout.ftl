@@ -40,8 +40,6 @@ room-comes-back-mail = You keep your place. If one comes back and it is your tur
 room-account-not-drawn = Not drawn, but you keep your place
 
 mail-order-reserved-subject = Reserved for you at { $shop }: { $order }
-mail-order-reservation-canceled-subject = Your reservation { $order } at { $shop } was canceled
-mail-order-reservation-canceled = Reservation { $order } was canceled, so we have released its items.
 mail-order-reservation-expired-subject = Your reservation { $order } at { $shop } has expired
 mail-order-reserved = We are holding this for you as { $order }:
 mail-order-complete-by = This is only a reservation. To order, please complete it by { $time }. After that, it expires.

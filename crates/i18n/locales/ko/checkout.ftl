@@ -37,8 +37,6 @@ room-comes-back-mail = 순서는 유지되며, 재고가 다시 생겨 차례가
 room-account-not-drawn = 미당첨 (순서 유지)
 
 mail-order-reserved-subject = { $shop } 상품이 예약되었습니다 ({ $order })
-mail-order-reservation-canceled-subject = { $shop } 예약이 취소되었습니다 ({ $order })
-mail-order-reservation-canceled = 예약 { $order }이(가) 취소되었습니다.
 mail-order-reservation-expired-subject = { $shop } 예약이 만료되었습니다 ({ $order })
 mail-order-reserved = 예약 번호 { $order }(으)로 아래 상품을 확보해 두었습니다.
 mail-order-complete-by = 아직 주문이 확정되지 않았습니다. 구매하시려면 { $time }까지 주문을 완료해 주세요. 이후에는 예약이 만료됩니다.

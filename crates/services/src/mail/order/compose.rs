@@ -468,12 +468,6 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
 
 /// Writes the mail about a canceled order and its refund.
 fn canceled(w: &mut Writer<'_>, order: &Order) -> Subject {
-    if order.is_uncommitted() {
-        w.say("mail-order-reservation-canceled");
-        w.items("mail-order-items", |line| line.quantity);
-        refunds::write_final(w, order);
-        return "mail-order-reservation-canceled-subject";
-    }
     let is_own = order.reason == Some(EndReason::ByCustomer);
     if order.is_canceled_after_reversal() {
         w.say("mail-order-transfer-reversed");
