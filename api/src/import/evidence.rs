@@ -6,6 +6,7 @@
 use firstcome_input::flag;
 
 use crate::request::sheet::{Line, Table};
+use crate::route::admin::order_columns;
 
 const NO_PARCEL: &str = "void voided canceled cancelled deleted refund refunded return returned failed storniert storno \
     retoure annulé retour anulado cancelado annullato geannuleerd 취소 접수취소 반품 반송 回収 取消";
@@ -34,6 +35,11 @@ fn is_order_export(table: &Table) -> bool {
 pub(super) fn is_our_export(table: &Table) -> bool {
     let has = |title| table.header.unread().any(|it| it.1 == title);
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
+}
+
+/// Checks whether this shop wrote a column of the file itself. Staff may have added others to its export.
+pub(super) fn is_exported(table: &Table, title: &str) -> bool {
+    is_our_export(table) && order_columns::is_title(title)
 }
 
 /// The positions of the columns that hold the courier's status of a shipping label.

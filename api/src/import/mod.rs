@@ -9,3 +9,4 @@ pub(crate) mod products;
 mod report;
 pub(crate) mod shipments;
 mod step;
+mod unread;

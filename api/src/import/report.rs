@@ -4,10 +4,11 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use firstcome_api_types::import::{
-    ImportBody, ImportNote, ImportedFile, ImportedLine, RefusedLine,
+    ImportBody, ImportNote, ImportedFile, ImportedLine, RefusedLine, UNREAD_VALUES,
 };
 use firstcome_i18n::Locale;
 
+use super::unread::Unread;
 use crate::problem::Code;
 
 /// A note on a valid line. Its text is `word-import-note-CODE` in the catalogue.
@@ -114,6 +115,8 @@ pub(super) struct Report {
     refused: BTreeMap<usize, Code>,
     /// Line numbers, grouped by note and by the title of the column that the note is about.
     notes: BTreeMap<(Note, Option<String>), BTreeSet<usize>>,
+    /// The columns whose values it shows, although they are not read.
+    unread: Vec<Unread>,
 }
 
 impl Report {
@@ -133,6 +136,11 @@ impl Report {
     /// Adds a note to a line about the column with this title.
     pub(super) fn note_on(&mut self, line: usize, note: Note, title: String) {
         self.notes.entry((note, Some(title))).or_default().insert(line);
+    }
+
+    /// Adds the note that shows the values of a column that is not read.
+    pub(super) fn note_values(&mut self, column: Unread) {
+        self.unread.push(column);
     }
 
     pub(super) fn skip(&mut self, line: usize, why: Note) {
@@ -170,7 +178,7 @@ impl Report {
     }
 
     pub(super) fn into_body(self, dry_run: bool) -> ImportBody {
-        let Self { file, read, skipped, imported, refused, notes } = self;
+        let Self { file, read, skipped, imported, refused, notes, unread } = self;
         let is_unchanged =
             |line: &&usize| !imported.contains_key(line) && !refused.contains_key(line);
         let unchanged = read.iter().filter(is_unchanged).count();
@@ -186,6 +194,7 @@ impl Report {
                 detail,
                 lines: lines.into_iter().collect(),
                 column,
+                values: Vec::new(),
             }
         });
         let sheets = (!file.ignored_sheets.is_empty()).then(|| ImportNote {
@@ -193,6 +202,13 @@ impl Report {
             detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
             lines: Vec::new(),
             column: None,
+            values: Vec::new(),
+        });
+        let values = unread.into_iter().map(|Unread { title, values, lines }| {
+            let quoted: Vec<_> = values.iter().map(|it| format!("\"{it}\"")).collect();
+            let detail =
+                format!("\"{title}\": This column is not read. Its values: {}.", quoted.join(", "));
+            ImportNote { code: UNREAD_VALUES.into(), detail, lines, column: Some(title), values }
         });
         let ignored = || file.columns.iter().filter(|it| it.field.is_none()).map(|it| &it.title);
         let is_repeat = |title: &str| {
@@ -207,7 +223,7 @@ impl Report {
             skipped: skipped.len(),
             refused: refused.collect(),
             lines: imported.into_values().collect(),
-            notes: notes.chain(sheets).collect(),
+            notes: notes.chain(sheets).chain(values).collect(),
             ignored_columns: ignored().filter(|title| !is_repeat(title)).cloned().collect(),
             file,
         }

@@ -14,9 +14,9 @@ use firstcome_domain::{Action, View as _};
 use firstcome_input::{blank, code, tracking};
 use firstcome_storage::query::ReadView;
 
-use super::evidence;
 use super::report::{CORRECT, Note, Report, SHIP};
 use super::step::{self, Effect, Step, key_of};
+use super::{evidence, unread};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::fields::Fields;
@@ -76,8 +76,12 @@ impl Step for Shipment {
 /// changes nothing. A dry run only reports.
 pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
+    let is_dry_run = step::is_dry_run(&call)?;
     let checked = step::check(&call, move |rows| {
-        let report = Report::new(file);
+        let mut report = Report::new(file);
+        // A shipment cannot be undone, so lines that differ are worth a note even without a dry run.
+        let unread = unread::columns(&table).filter(|it| !evidence::is_exported(&table, &it.title));
+        unread.filter(|it| is_dry_run || it.values.len() > 1).for_each(|it| report.note_values(it));
         let mut check = Check { rows, fields, report, seen: BTreeMap::new() };
         // A courier's file has other parcels too. If none is ours, the column may be the wrong one.
         let is_mixed =

@@ -54,6 +54,11 @@ pub(super) async fn check<T: Send + 'static>(
     checked.map_err(|_| Problem::new(Code::Internal))??
 }
 
+/// Returns whether the request asks only for the report.
+pub(super) fn is_dry_run(call: &Call) -> Result<bool, Problem> {
+    Ok(call.query.word("dry_run", &[("true", true), ("false", false)])? == Some(true))
+}
+
 /// Executes an import's steps and responds with the report. Rounds run one after another, and the
 /// sequences within a round run concurrently. A dry run only reports the steps.
 pub(super) async fn carry_out<S: Step>(
@@ -61,8 +66,7 @@ pub(super) async fn carry_out<S: Step>(
     rounds: &[Vec<Sequence<S>>],
     mut report: Report,
 ) -> Result<ApiResponse, Problem> {
-    let dry_run = call.query.word("dry_run", &[("true", true), ("false", false)])?;
-    if dry_run == Some(true) {
+    if is_dry_run(call)? {
         for step in rounds.iter().flatten().flatten() {
             report.imported(step.summary());
         }

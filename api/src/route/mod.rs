@@ -2,7 +2,7 @@
 //! what the OpenAPI document says about it.
 
 mod account;
-mod admin;
+pub(crate) mod admin;
 mod cluster;
 #[doc(hidden)]
 pub mod fuzz;

@@ -10,6 +10,9 @@ use crate::money::MoneyBody;
 /// Ends each error that a mapping can settle.
 pub const MAPPING_HINT: &str = "; to say what a column is, in any language, choose it under Columns in the console, or map it with --column TITLE=FIELD (API: column)";
 
+/// The code of the note that shows the values of a column that is not read.
+pub const UNREAD_VALUES: &str = "unread_values";
+
 /// What became of a file.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Import)]
@@ -113,6 +116,10 @@ pub struct ImportNote {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Visible")]
     pub column: Option<String>,
+    /// With the code `unread_values`: the distinct values of that column, each cut to 40 characters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!(["Outbound", "Inbound"]))]
+    pub values: Vec<String>,
 }
 
 impl ImportNote {

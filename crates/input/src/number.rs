@@ -42,6 +42,25 @@ pub struct PercentError;
 
 /// Reads a whole number from 0 up, such as `1,000`, `1 000`, `100.0` or `100개`.
 pub fn count(text: &str) -> Result<u64, CountError> {
+    count_in(text, None)
+}
+
+/// Returns the decimal separator that the way a number is written proves, if it proves one. `12,5`, `0,000`
+/// and `1.000.000` prove a comma, and `5.000` proves nothing.
+pub fn decimal_mark(text: &str) -> Option<char> {
+    let text = blank::fold(text);
+    let (_, numeral, _) = numeral::split(&text).ok()?;
+    let digits = text.trim_matches(|c: char| !c.is_ascii_digit());
+    let last = digits.chars().rfind(|c| matches!(c, '.' | ','))?;
+    if digits.matches(last).count() > 1 {
+        return Some(if last == '.' { ',' } else { '.' });
+    }
+    numeral.doubt().is_none().then_some(last)
+}
+
+/// Reads a whole number like [`count`], in a file whose decimal separator is known to be `mark`. That settles
+/// whether `5.000` is five or five thousand.
+pub fn count_in(text: &str, mark: Option<char>) -> Result<u64, CountError> {
     let text = blank::fold(text);
     let (before, numeral, after) = numeral::split(&text)?;
     let unit = after.trim().to_lowercase();
@@ -50,13 +69,17 @@ pub fn count(text: &str) -> Result<u64, CountError> {
         return Err(NumberError::Invalid.into());
     }
     let numeral = match numeral.doubt() {
-        Some(',') => numeral.grouped(),
+        Some(used) if mark == Some(used) => numeral,
+        Some(used) if mark.is_some() || used == ',' => numeral.grouped(),
         Some(_) => {
             let (grouped, decimal) = numeral.readings();
             return Err(CountError::Ambiguous { grouped, decimal });
         }
         // `100,0` is a hundred, but `1,0000` is not one.
-        None if numeral.may_be_mistyped_thousands() && text.contains(",000") => {
+        None if mark != Some(',')
+            && numeral.may_be_mistyped_thousands()
+            && text.contains(",000") =>
+        {
             return Err(NumberError::Separators.into());
         }
         None => numeral,
@@ -148,6 +171,26 @@ mod tests {
             assert!(message.contains(cause), "{text}: {message}");
         }
         assert_eq!(count_as::<u8>("256"), Err(NumberError::TooLarge.into()));
+    }
+
+    #[test]
+    fn other_numbers_settle_what_a_separator_before_three_digits_means() {
+        for (text, mark) in [
+            ("0.000", Some('.')),
+            ("12,50 €", Some(',')),
+            ("1234.000", Some('.')),
+            ("1.000.000", Some(',')),
+            ("1,299.00", Some('.')),
+            ("5.000", None),
+            ("5,000 pcs.", None),
+            ("12", None),
+            ("a.b", None),
+        ] {
+            assert_eq!(decimal_mark(text), mark, "{text}");
+        }
+        let read = |text| ['.', ','].map(|mark| count_in(text, Some(mark)));
+        assert_eq!((read("5.000"), read("5,000")), ([Ok(5), Ok(5000)], [Ok(5000), Ok(5)]));
+        assert_eq!(read("1.250")[0], Err(CountError::Fraction));
     }
 
     #[test]

@@ -45,6 +45,8 @@ pub(super) struct Reader<'a> {
     pub(super) unclear_status: BTreeSet<usize>,
     /// The currency of a price that names none: from its column's title, or else the shop's.
     currency: Option<Currency>,
+    /// The decimal separator of its numbers of units, if the file shows which it is.
+    units_mark: Option<char>,
     /// The file uses O for yes, so X means no.
     has_circles: bool,
     /// The position of the regular price, if the column that is read has the sale price.
@@ -83,6 +85,7 @@ impl<'a> Reader<'a> {
             long_options: BTreeMap::new(),
             unclear_status: BTreeSet::new(),
             currency,
+            units_mark: units_mark(table, origin),
             has_circles: table.lines.iter().any(is_circled),
             regular_price,
             zone: profile.time_zone.as_deref().map(|name| Zone::named(Some(name))),
@@ -153,8 +156,10 @@ impl<'a> Reader<'a> {
             let detail = "is merged with the cell above, so the units could be for each line or for all; give each line its own";
             self.wrong(line, "stock", "merged", detail);
         }
+        let mark = if line.is_number("stock") { Some('.') } else { self.units_mark };
         let units = self.value(line, "stock", "invalid_type", |cell| {
-            number::count(cell).map_err(|error| format!("must be a whole number of units: {error}"))
+            number::count_in(cell, mark)
+                .map_err(|error| format!("must be a whole number of units: {error}"))
         })?;
         self.fields.add(field::check().units(&pointer(line, "stock"), units));
         Some(units)
@@ -314,4 +319,22 @@ pub(super) fn encoded(url: &str) -> String {
         }
         encoded
     })
+}
+
+/// Returns the decimal separator of a file's numbers of units, if all the cells that prove one agree. The
+/// stock column decides. If it proves nothing, the prices do, but only in another shop's export: one program
+/// wrote all its numbers, whereas a person may mix their styles.
+fn units_mark(table: &Table, origin: Origin) -> Option<char> {
+    let marks = |columns: &[&str]| -> BTreeSet<char> {
+        let cells = table.lines.iter().flat_map(|line| {
+            // A workbook's numbers have a point in every locale.
+            columns.iter().filter(|it| !line.is_number(it)).filter_map(|it| line.filled(it))
+        });
+        cells.filter_map(number::decimal_mark).collect()
+    };
+    let mut found = marks(&["stock"]);
+    if found.is_empty() && origin != Origin::Own {
+        found = marks(&["price", "regular_price", "sale_price"]);
+    }
+    found.first().copied().filter(|_| found.len() == 1)
 }

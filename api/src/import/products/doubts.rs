@@ -185,10 +185,19 @@ impl Column {
         let is_twin = table.header.title("price").is_some_and(|price| stem(price) == stem(title));
         let mut first = BTreeMap::new();
         let mut named = table.lines.iter().filter_map(|it| it.filled("name").zip(it.at(place)));
-        Self {
+        let has_only_flags = cells().all(|cell| flag::read(cell) != Err(flag::FlagError::Invalid));
+        let topic = match topic_of(title) {
             // Staff have chosen between two columns of one title.
-            topic: if is_twin { Topic::ListPrice } else { topic_of(title) },
-            has_only_flags: cells().all(|cell| flag::read(cell) != Err(flag::FlagError::Invalid)),
+            _ if is_twin => Topic::ListPrice,
+            // With numbers in it, such a column would be the stock.
+            Topic::Unknown if has_only_flags && title.to_lowercase().starts_with("available") => {
+                Topic::Shows
+            }
+            topic => topic,
+        };
+        Self {
+            topic,
+            has_only_flags,
             has_only_numbers: cells().all(|cell| amount(cell).is_some()),
             tells_apart: !table.header.has("options")
                 && !table.header.has("option1_value")

@@ -1,12 +1,13 @@
 //! What the exports of other shops have in common.
 //!
 //! Other shops allow things that this one does not, and nobody can fix an export line by line. So a
-//! value that does not fit is shortened or dropped with a note, unless money is involved.
+//! value that does not fit is shortened or dropped with a note, unless it is money or a number of units.
 
 use std::collections::BTreeMap;
 
 use firstcome_domain::value::{OPTION_CHARS_MAX, is_allowed};
 use firstcome_input::blank;
+use firstcome_input::number::{self, CountError, NumberError};
 
 use super::super::report::Note;
 use super::cells::{Origin, Reader, encoded, is_url};
@@ -106,15 +107,17 @@ impl Reader<'_> {
     }
 
     /// Returns an entry with only the stock of a line from another shop's export. Negative, missing
-    /// or untracked stock is marked as unknown.
+    /// or untracked stock is marked as unknown. Any other number that cannot be read is an error.
     pub(super) fn foreign_stock(&mut self, line: &Line) -> Entry {
         let cell = line.cell("stock");
+        let is_negative =
+            matches!(number::count(cell), Err(CountError::Number(NumberError::Negative)));
         let stock = if cell.eq_ignore_ascii_case("parent")
             || cell.eq_ignore_ascii_case("instock")
             || cell.starts_with('-')
         {
             None
-        } else if line.is_repeated("stock") {
+        } else if line.is_repeated("stock") || (cell.contains(char::is_numeric) && !is_negative) {
             self.stock(line)
         } else {
             self.or_left_out(line, |reader| reader.stock(line))

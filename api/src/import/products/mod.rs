@@ -28,9 +28,10 @@ use firstcome_domain::kernel::version::Level;
 
 use self::cells::{Origin, Reader};
 use self::drafts::Publish;
+use self::entry::Family;
 use self::matching::SameName;
 use super::report::{Note, Report};
-use super::step;
+use super::{step, unread};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::sheet::{self, Layout};
@@ -70,7 +71,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     };
     let has_our_titles =
         file.columns.iter().all(|it| it.field.as_deref().is_none_or(|field| field == it.title));
-    let now = call.now();
+    let (now, is_dry_run) = (call.now(), step::is_dry_run(&call)?);
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file.clone());
         let refusal = |problem| sheet::refusal(problem, &file);
@@ -106,6 +107,15 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         }
         if origin != Origin::Own && table.header.has("name") {
             reader.drop_shared_skus(&mut families);
+        }
+        if table.layout >= SHOPIFY || !has_our_titles {
+            // Only this shop's own titles say that a price is what buyers pay.
+            let priced = families.iter().flat_map(Family::entries).filter(|it| it.price.is_some());
+            priced.for_each(|entry| report.note(entry.line, Note::TaxIncluded));
+        }
+        let is_our_export = table.header.has("product_id") && table.unknown.is_empty();
+        if is_dry_run && !is_our_export {
+            unread::columns(&table).for_each(|column| report.note_values(column));
         }
         drop(table);
         families.retain(|family| family.entries().all(|entry| !entry.is_wrong));

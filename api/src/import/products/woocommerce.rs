@@ -193,10 +193,6 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
         reader.report.note(line.number, Note::SalePrice);
     }
     let column = if is_on_sale { "sale_price" } else { "regular_price" };
-    if line.filled(column).is_some() {
-        // The export has the prices as they were entered, with or without tax.
-        reader.report.note(line.number, Note::TaxIncluded);
-    }
     Entry {
         sku: reader.sku(line),
         // The export has the decimal separator of the shop's locale, and none for thousands.

@@ -19,7 +19,7 @@ pub(crate) mod ledger;
 pub(crate) mod message;
 mod month;
 pub(crate) mod order;
-mod order_columns;
+pub(crate) mod order_columns;
 mod order_filter;
 mod order_search;
 mod packing;

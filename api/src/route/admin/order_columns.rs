@@ -62,6 +62,8 @@ const BOOKKEEPING: [&str; 24] = [
     "net_tax",
 ];
 const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
+/// These come last, so that the positions of the others stay as earlier releases had them.
+const LATER: [&str; 2] = ["tax_country", "reservation"];
 
 /// The columns of the courier's file, which comes back with `carrier` and `tracking_no` filled in.
 pub(super) const PARCEL: [&str; 14] = [
@@ -83,6 +85,13 @@ pub(super) const PARCEL: [&str; 14] = [
 
 /// The columns of an event's guest list.
 pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "quantity", "status"];
+
+/// Returns whether the order export or the courier's file can have a column with this title.
+pub(crate) fn is_title(title: &str) -> bool {
+    [&ORDER[..], &ADDRESS, &BOOKKEEPING, &CUSTOMER, &PARCEL, &LATER]
+        .iter()
+        .any(|it| it.contains(&title))
+}
 
 /// Returns the guest list rows of a paid order: one for each of its lines from `sale` that still
 /// has units. Returns no rows if the order's status does not count as sold.
@@ -146,14 +155,7 @@ impl OrderColumns {
     pub(super) fn names(self) -> Vec<&'static str> {
         let [address, customer]: [&[&str]; 2] =
             if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
-        [
-            ORDER.as_slice(),
-            address,
-            BOOKKEEPING.as_slice(),
-            customer,
-            &["tax_country", "reservation"],
-        ]
-        .concat()
+        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer, &LATER].concat()
     }
 
     /// Returns an order's export rows, one per order line. For labels, only the units that are left

@@ -6,6 +6,7 @@ mod guesses;
 mod mapping;
 mod matching;
 mod other_shops;
+mod people;
 mod publishing;
 mod round_trip;
 mod shipments;
@@ -21,6 +22,11 @@ pub(crate) async fn imported(site: &Site, route: &str, file: &str) -> Value {
     let mut foretold = import(site, &format!("{route}{joint}dry_run=true"), file).await.is(200);
     let done = import(site, route, file).await.is(200);
     foretold["dry_run"] = json!(false);
+    // A dry run shows the values of more unread columns than the import does.
+    let is_repeated = |note: &Value| {
+        note["code"] != "unread_values" || done["notes"].as_array().unwrap().contains(note)
+    };
+    foretold["notes"].as_array_mut().unwrap().retain(is_repeated);
     assert_eq!(done, foretold, "{file}");
     done
 }
@@ -30,13 +36,15 @@ fn counts(report: &Value) -> [u64; 3] {
     ["imported", "unchanged", "skipped"].map(|name| report[name].as_u64().unwrap())
 }
 
-/// The code and the lines of each note.
+/// The code and the lines of each note, except the notes that most foreign files have. `people` tests those.
 fn notes(report: &Value) -> Vec<String> {
     let note = |note: &Value| {
         assert!(note["detail"].as_str().is_some_and(|text| !text.is_empty()), "{note}");
         format!("{} {}", note["code"].as_str().unwrap(), note["lines"])
     };
-    report["notes"].as_array().unwrap().iter().map(note).collect()
+    let is_specific =
+        |note: &&Value| note["code"] != "unread_values" && note["code"] != "tax_included";
+    report["notes"].as_array().unwrap().iter().filter(is_specific).map(note).collect()
 }
 
 /// Name, price, stock and visibility of each line of a report.

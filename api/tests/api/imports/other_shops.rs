@@ -65,9 +65,12 @@ async fn woocommerce_products_arrive_with_variations_and_todays_price() {
         "stock_of_parent [3]",
         "sale_price [4]",
         "more_pictures [3]",
-        "tax_included [2,4,6,7]",
     ];
     assert_eq!(notes(&done), expected);
+    let tax = done["notes"].as_array().unwrap().iter().find(|it| it["code"] == "tax_included");
+    assert!(tax.is_some_and(|it| {
+        [2, 4, 6, 7].iter().all(|line| it["lines"].as_array().unwrap().contains(&(*line).into()))
+    }));
     assert_eq!(
         catalogue(&site, COLUMNS).await,
         [
@@ -84,18 +87,22 @@ async fn woocommerce_products_arrive_with_variations_and_todays_price() {
 }
 
 #[tokio::test]
-async fn an_odd_cell_refuses_an_export_only_if_it_is_about_money() {
+async fn an_odd_cell_refuses_an_export_only_if_it_is_about_money_or_units() {
     let site = shop_in("EUR").await;
     let long = "with a very long description of its finish";
     let file = format!("Handle,Title,Body (HTML),Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
 a,Frame,Call \u{202a}555\u{202c} now,{long} oak {long},4.00638E+12,shopify,2,9.00,active
-a,,,{long} ash {long},{long}{long},shopify,1.5,9.00,
+a,,,{long} ash {long},{long}{long},shopify,n/a,9.00,
 b,Print,#NAME?,,,,0,5.00,scheduled
 c,Box,<p>2*3*4 cm</p><p># 1 _a_</p><ul><li>[b](c)</li></ul>,,,,3,7.00,active
 ");
     assert_eq!(
         errors(&import(&site, "products", &file.replace("5.00", "ask")).await)[0].0,
         "/lines/4/price"
+    );
+    assert_eq!(
+        errors(&import(&site, "products", &file.replace("n/a", "1.5")).await)[0].0,
+        "/lines/3/stock"
     );
     let done = imported(&site, "products", &file).await;
     assert_eq!(

@@ -199,7 +199,6 @@ async fn a_couriers_file_skips_return_labels_and_other_shops_but_not_a_typing_er
          #EU1001,00340000000000000044,Ground\n{third},00340000000000000055,Certified Mail Return Receipt\n"
     );
     let report = imported(&shop.site, "shipments", &file).await;
-    let notes =
-        json!([{ "code": "not_ours", "lines": [4, 5] }, { "code": "no_parcel", "lines": [3] }]);
+    let notes = json!([{ "code": "not_ours", "lines": [4, 5] }, { "code": "no_parcel", "lines": [3] }, { "code": "unread_values" }]);
     has(&report, &json!({ "imported": 2, "skipped": 3, "notes": notes }));
 }

@@ -38,6 +38,12 @@ impl Header {
         self.unread.iter().filter_map(|place| Some((*place, self.titles.get(place)?.as_str())))
     }
 
+    /// Returns the position and title of each column that is not read, for whatever reason.
+    pub fn ignored(&self) -> impl Iterator<Item = (usize, &str)> {
+        let titles = self.titles.iter().map(|(place, title)| (*place, title.as_str()));
+        titles.filter(|(place, _)| self.columns.iter().all(|(read, _)| read != place))
+    }
+
     pub(super) fn place_of(&self, column: &str) -> Option<usize> {
         self.columns.iter().find(|(_, known)| known.name == column).map(|(place, _)| *place)
     }

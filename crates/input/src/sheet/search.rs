@@ -14,6 +14,7 @@ use super::limits::HEADER_ROWS_MAX;
 use super::mapping::{Mapping, Outline, folded, labels, shown};
 use super::number::is_currency;
 use super::row::Row;
+use crate::blank;
 
 /// How many titles a message lists.
 const SHOWN_TITLES_MAX: usize = 30;
@@ -303,7 +304,9 @@ fn listed(mut titles: impl Iterator<Item = String>) -> String {
 /// Normalizes a column title for matching, and drops a price's currency, so that `Price (CAD)`
 /// matches `Price`.
 fn title_key(title: &str) -> String {
-    let parts = title.trim().strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
+    // A file whose columns are aligned pads each title to the width of its longest cell.
+    let title = blank::trim(title);
+    let parts = title.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
     let head = parts.filter(|(_, unit)| is_currency(unit.trim())).map(|(head, _)| key(head));
     head.filter(|head| head.ends_with("price")).unwrap_or_else(|| key(title))
 }

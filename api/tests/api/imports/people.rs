@@ -1,0 +1,123 @@
+//! Files as people and their tills save them: units with decimals, padded cells, prices that may lack tax, and
+//! columns that the import does not read.
+
+use serde_json::{Value, json};
+
+use super::{counts, imported, notes, offers, shop_in};
+use crate::back_office::{place, sale_at, step, text};
+use crate::files::{errors, import};
+use crate::site::Site;
+
+const TILL: &str = "products?column=Price%20%5BShop%5D=price&column=In%20stock%20%5BShop%5D=stock";
+
+/// Returns the column and the values of each note with this code.
+fn noted(report: &Value, code: &str) -> Value {
+    let notes = report["notes"].as_array().unwrap().iter().filter(|it| it["code"] == code);
+    notes.map(|it| json!([it["column"], it["values"]])).collect()
+}
+
+fn till(stocks: [&str; 3], prices: [&str; 3]) -> String {
+    let lines = [("Tee", "N"), ("Cap", "Y"), ("Bag", "Y")].into_iter().zip(prices).zip(stocks);
+    let lines =
+        lines.map(|(((name, flag), price), stock)| format!("{name};{flag};{price};{stock}\n"));
+    format!(
+        "Name;Available for sale [Shop];Price [Shop];In stock [Shop]\n{}",
+        lines.collect::<String>()
+    )
+}
+
+#[tokio::test]
+async fn units_with_three_decimals_are_read_if_the_file_settles_them_and_are_never_zero() {
+    let site = shop_in("EUR").await;
+    let check = async |file: &str| import(&site, &format!("{TILL}&dry_run=true"), file).await;
+    let (points, commas, whole) =
+        (["10.00", "12.50", "9.50"], ["10,00", "12,50", "9,50"], ["10", "12", "9"]);
+    for (stocks, prices, units) in [
+        (["5.000", "12.000", "0.000"], points, [5, 12, 0]),
+        (["5,000", "12,000", "0,000"], commas, [5, 12, 0]),
+        (["5.000", "12.000", "0.000"], whole, [5, 12, 0]),
+        (["5.000", "1.200.000", "0"], whole, [5_000, 1_200_000, 0]),
+        (["5", "12", "0"], points, [5, 12, 0]),
+    ] {
+        let report = check(&till(stocks, prices)).await.is(200);
+        let read: Vec<_> =
+            report["lines"].as_array().unwrap().iter().map(|it| &it["stock"]).collect();
+        assert_eq!(json!(read), json!(units), "{stocks:?}");
+        assert!(offers(&report)[0].ends_with("draft"), "{report}");
+    }
+    for (stocks, prices) in [
+        (["5.000", "12", "3"], whole),
+        (["2.5", "12", "3"], points),
+        (["5 or 6", "1", "3"], points),
+    ] {
+        let wrong = errors(&check(&till(stocks, prices)).await);
+        assert!(wrong[0].0 == "/lines/2/stock" && wrong[0].1.contains(stocks[0]), "{wrong:?}");
+    }
+}
+
+#[tokio::test]
+async fn titles_that_are_padded_to_the_width_of_their_column_are_known() {
+    let site = shop_in("EUR").await;
+    let file = format!("name ,{:300},price,stock\nLamp ,{:300},49.00,3\n", "description", "Brass");
+    let report = imported(&site, "products", &file).await;
+    assert_eq!((&report["lines"][0]["stock"], &report["notes"]), (&json!(3), &json!([])));
+}
+
+#[tokio::test]
+async fn a_layout_that_does_not_say_whether_prices_include_tax_gets_a_note() {
+    let site = shop_in("EUR").await;
+    let woo = |price: &str| {
+        format!(
+            "ID,Type,SKU,Name,Published,Stock,Sale price,Regular price\n11,simple,MUG,Mug,1,5,,{price}\n"
+        )
+    };
+    for (route, file, count) in [
+        ("products", woo("20"), 1),
+        (TILL, till(["1", "2", "3"], ["10", "12", "9"]), 1),
+        ("products", "name,price,stock\nLamp,49.00,3\n".to_owned(), 0),
+    ] {
+        assert_eq!(
+            noted(&imported(&site, route, &file).await, "tax_included").as_array().unwrap().len(),
+            count,
+            "{file}"
+        );
+    }
+    let wrong = errors(&import(&site, "products", &woo("42.0168")).await);
+    assert!(wrong[0].1.contains("tax"), "{wrong:?}");
+}
+
+#[tokio::test]
+async fn a_dry_run_shows_the_few_values_of_an_unread_column_but_not_free_text() {
+    let site = shop_in("EUR").await;
+    let lines =
+        (0..8).map(|at| format!("Item {at},10,1,{},Note {at}\n", ["Shelf", "Rental"][at % 2]));
+    let file =
+        format!("Name,Price [Shop],In stock [Shop],Kind,Remark\n{}", lines.collect::<String>());
+    let report = import(&site, &format!("{TILL}&dry_run=true"), &file).await.is(200);
+    assert_eq!(noted(&report, "unread_values"), json!([["Kind", ["Shelf", "Rental"]]]));
+    assert_eq!(noted(&imported(&site, TILL, &file).await, "unread_values"), json!([]));
+}
+
+#[tokio::test]
+async fn a_couriers_lines_that_differ_in_an_unread_column_are_noted_by_the_import_itself() {
+    let site = Site::start().await;
+    let (sale, mut numbers) = (sale_at(&site, "Lamp", 1000).await, Vec::new());
+    for user in 1..=3 {
+        let order = place(&site, &site.customer(user), &[(&sale, 1)]).await;
+        numbers
+            .push(text(&step(&site, &order, "settlements", json!({})).await, "number").to_owned());
+    }
+    let file = format!(
+        "Reference,Tracking number,Service,Direction,Depot\n{},00340000000000000011,Ground,Outbound,Nord\n\
+         {},00340000000000000022,Ground,Inbound,Nord\n{},00340000000000000033,Return label,Outbound,Nord\n\
+         SO1042,00340000000000000044,Ground,Outbound,Nord\n#EU1001,00340000000000000055,Ground,Outbound,Nord\n",
+        numbers[0], numbers[1], numbers[2],
+    );
+    let checked = import(&site, "shipments?dry_run=true", &file).await.is(200);
+    assert_eq!(noted(&checked, "unread_values")[2], json!(["Depot", ["Nord"]]));
+    let done = imported(&site, "shipments", &file).await;
+    let differing =
+        json!([["Service", ["Ground", "Return label"]], ["Direction", ["Outbound", "Inbound"]]]);
+    assert_eq!(noted(&done, "unread_values"), differing);
+    assert_eq!((counts(&done), notes(&done).len()), ([2, 0, 3], 2), "{done}");
+}
