@@ -213,3 +213,41 @@ fn the_seller_sees_customers_parcels_and_revenue() {
     assert!(shop.exits(0, "export parcels --reason Courier").contains("1 x Runner"));
     assert!(shop.exits(0, "payment revenue --days 2").contains("119.00"));
 }
+
+#[test]
+fn a_new_sale_shows_its_warnings_and_can_have_the_consoles_defaults() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
+    let draw = format!(
+        "sale create --product {lamp} --title Drop --opens-at +1h --opening draw --randomness local"
+    );
+    let printed = shop.exits(0, &format!("{draw} --units 1"));
+    assert!(
+        printed.contains("(draw_pay_time)") && printed.contains("(general_stock)"),
+        "{printed}"
+    );
+    let first = shop.json("sale list")["data"][0]["id"].as_str().expect("a sale").to_owned();
+    let printed = shop.exits(0, &format!("sale call-off {first} --reason Typo"));
+    assert!(printed.contains("anybody can buy them now"), "{printed}");
+
+    let sale =
+        shop.json(&format!("{draw} --units 30 --restock --safe-defaults --ships-from 2099-03-01"));
+    let facts = json!([
+        sale["pay_within_seconds"],
+        sale["warnings"],
+        sale["stock"]["available"],
+        sale["ships_from"]
+    ]);
+    assert_eq!(facts, json!([43_200, [], 30, "2099-03-01"]));
+    assert_eq!(shop.json(&format!("product show {lamp}"))["sale_only"], true);
+    let cap = shop.field("product create --name Cap --price 9EUR --stock 1", "id");
+    let draft = shop.field(
+        &format!("sale create --product {cap} --title Later --units 1 --opens-at now --draft"),
+        "id",
+    );
+    assert!(shop.exits(0, "sale list").contains("open (draft)"));
+    shop.exits(0, &format!("sale update {draft} --draft false --safe-defaults"));
+    assert_eq!(shop.json(&format!("product show {cap}"))["sale_only"], true);
+    let printed = shop.exits(0, "shop set payment_instructions=IBAN");
+    assert!(printed.contains("settings set pay_within_seconds=432000"), "{printed}");
+}

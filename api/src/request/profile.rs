@@ -21,7 +21,7 @@ use std::collections::HashSet;
 const ORDER: &str = "name url time_zone currency country logo accent_color tax_basis_points seller \
     legal_name address phone registration email pages terms privacy returns shipping countries fee \
     free_from amount intro payment_instructions languages color_scheme background_color typeface \
-    corners cover header_links footer_links label delivery_time";
+    corners cover header_links footer_links label delivery_time pickup_instructions";
 
 /// Applies a change to the shop's profile. Fails if any field is invalid, in which case `profile`
 /// may be partly changed.
@@ -42,6 +42,9 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     });
     merge(&mut profile.delivery_time, change.delivery_time, |it| {
         fields.tidy_if_any("/delivery_time", Some(it), false)
+    });
+    merge(&mut profile.pickup_instructions, change.pickup_instructions, |it| {
+        fields.tidy_if_any("/pickup_instructions", Some(it), true)
     });
     profile.phone_required = change.phone_required.unwrap_or(profile.phone_required);
     profile.withdrawal = change.withdrawal.unwrap_or(profile.withdrawal);

@@ -12,3 +12,4 @@ pub(crate) mod stream;
 pub(crate) mod success;
 pub(crate) mod user;
 pub(crate) mod variant_images;
+pub(crate) mod warnings;

@@ -85,6 +85,9 @@ pub struct OrderCustomerBody {
     /// That of their account, or else the recipient.
     pub name: Option<String>,
     pub email: Option<String>,
+    /// The language of their account.
+    #[schema(example = "de")]
+    pub language: Option<String>,
     pub address: Option<DeliveryAddress>,
 }
 

@@ -96,6 +96,7 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         admit_per_second,
         access,
         variants,
+        ships_from,
         // Listed, so that a new field does not compile until it is hashed or ignored.
         object: _,
         id: _,
@@ -105,6 +106,9 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         limit_by: _,
         reminders: _,
         reminders_missed: _,
+        draft: _,
+        units_to_take: _,
+        warnings: _,
         paused: _,
         state: _,
         stock: _,
@@ -123,5 +127,8 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         (per_customer_limit, pay_within_seconds, waitlist, access),
         (product, shop),
     );
-    format!("{:016x}", xxh3_64(&serde_json::to_vec(&shown).unwrap_or_default()))
+    let mut bytes = serde_json::to_vec(&shown).unwrap_or_default();
+    // Without a day of its own, a sale has the same hash as on the nodes of earlier releases.
+    bytes.extend(ships_from.iter().flat_map(|day| day.bytes()));
+    format!("{:016x}", xxh3_64(&bytes))
 }

@@ -96,6 +96,7 @@ operations! {
     #[since(Storefront: header_links, footer_links)]
     #[since(Reservations: delivery_time)]
     #[since(RequiredPhone: phone_required)]
+    #[since(PickUp: pickup_instructions)]
     update_shop(): Patch "/v1/admin/shop", shop::ShopChange => shop::ShopBody;
     #[since(Reservations: reserve)]
     #[since(ShortHolds: short_hold)]
@@ -333,8 +334,10 @@ operations! {
         => reconciliation::ReconciliationBody;
     refund_order(id): Post "/v1/admin/orders/{id}/refunds", refund::NewRefund => order::OrderBody;
     #[since(Admission: opening, admit_per_second, limit_by, access)]
+    #[since(NextDrop: ships_from, draft, restock)]
     create_sale(): Post "/v1/admin/sales", sale::NewSale => sale::SaleBody;
     #[since(Admission: opening, admit_per_second, limit_by, access)]
+    #[since(NextDrop: ships_from, draft)]
     update_sale(id): Patch "/v1/admin/sales/{id}", sale::SaleChange => sale::SaleBody;
     pause_sale(id): Post "/v1/admin/sales/{id}/pauses" => sale::SaleBody;
     resume_sale(id): Post "/v1/admin/sales/{id}/resumptions" => sale::SaleBody;

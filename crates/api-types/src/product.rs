@@ -87,6 +87,10 @@ pub struct ProductBody {
     /// Open and upcoming sales; only for a single product.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sales: Option<Vec<SaleBody>>,
+    /// The sale that was created last, even if it is closed, but no draft; only when staff read a single product.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub last_sale_id: Option<String>,
     /// Also the `ETag`.
     pub version: u64,
     pub created_at: String,
@@ -149,11 +153,22 @@ impl ProductBody {
             waitlist: product.waitlist,
             stock: StockBody::exact(pool),
             sales: None,
+            last_sale_id: None,
             version: product.row.version,
             created_at: rfc3339::format(product.row.created.now),
             updated_at: rfc3339::format(product.row.updated.now),
             revision: product.row.updated.revision.get(),
         }
+    }
+
+    /// Returns whether anybody can buy the available units of its general stock, without a limit.
+    pub fn is_sold_outside_sales(&self) -> bool {
+        !self.sale_only && !self.draft && self.status != words::Availability::Discontinued
+    }
+
+    /// Returns the first day of shipping for an order of this product, in `sale` if it is given.
+    pub fn ships_from_in<'a>(&'a self, sale: Option<&'a SaleBody>) -> Option<&'a str> {
+        sale.and_then(|it| it.ships_from.as_deref()).or(self.ships_from.as_deref())
     }
 
     /// Adds the open and upcoming sales.

@@ -21,6 +21,7 @@ use crate::words::{self, disclosure_word, phase_word, pool_text};
 /// A sale of a limited number of units of one product.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Sale)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 pub struct SaleBody {
     /// Always `sale`.
     #[schema(example = "sale")]
@@ -43,6 +44,13 @@ pub struct SaleBody {
     pub closes_at: Option<String>,
     /// When staff called it off.
     pub called_off_at: Option<String>,
+    /// The first day of shipping for its orders; `null`: that of the product, if it has one.
+    #[schema(format = Date, example = "2027-03-01")]
+    pub ships_from: Option<String>,
+    /// Whether only staff see the sale, although its product may be public.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub draft: bool,
     /// Maximum number of units one customer may hold or own.
     pub per_customer_limit: u32,
     /// How long an order may stay unpaid; `null`: the setting of the cluster.
@@ -81,12 +89,31 @@ pub struct SaleBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub reminders_missed: Option<u32>,
+    /// Only in staff's reads of a draft: the units that stay on sale in general stock for now. The sale
+    /// takes them when it is published, as far as they are left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = 0)]
+    pub units_to_take: Option<u64>,
+    /// What its seller has probably not intended. Only when it is created, and when staff read it alone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub warnings: Option<Vec<SaleWarningBody>>,
     /// Also the `ETag`.
     pub version: u64,
     pub created_at: String,
     pub updated_at: String,
     /// The log entry that last wrote the sale.
     pub revision: u64,
+}
+
+/// Something about a sale that its seller has probably not intended.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = SaleWarning)]
+pub struct SaleWarningBody {
+    pub code: words::SaleWarningCode,
+    /// What it means and what to do, for people.
+    #[schema(example = "The sale has no units, so nobody can buy. Restock it.")]
+    pub detail: String,
 }
 
 /// A sale with everything its response depends on.
@@ -103,7 +130,7 @@ pub struct SaleContext<'a> {
 
 impl SaleContext<'_> {
     /// Reads a sale's product, stock and variants, and passes them to `show`. Returns `None` if a
-    /// row is missing, or if the product is a draft and `staff` is false.
+    /// row is missing, or if the sale or its product is a draft and `staff` is false.
     pub fn read<R>(
         view: &dyn RowSource,
         sale: &Sale,
@@ -111,7 +138,9 @@ impl SaleContext<'_> {
         staff: bool,
         show: impl FnOnce(&SaleContext<'_>) -> R,
     ) -> Option<R> {
-        let product = view.get::<Product>(sale.product).filter(|it| staff || !it.extra.is_draft)?;
+        let product = view
+            .get::<Product>(sale.product)
+            .filter(|it| staff || !(it.extra.is_draft || sale.extra.is_draft))?;
         let (pool, discontinued) = (&*view.get(PoolId::Sale(sale.id))?, product.discontinued);
         let variants = &variant::all_of(view, sale);
         Some(show(&SaleContext { sale, pool, variants, discontinued, now, staff }))
@@ -205,6 +234,8 @@ impl SaleBody {
             closes_at: sale.closes_at.map(rfc3339::format),
             follows_product: sale.extra.follows_product,
             called_off_at: sale.extra.called_off_at.map(rfc3339::format),
+            ships_from: sale.extra.ships_from.map(rfc3339::format_date),
+            draft: sale.extra.is_draft,
             per_customer_limit: sale.per_customer_limit,
             pay_within_seconds: sale.pay_within_ms.map(|ms| ms / 1000),
             disclosure: disclosure_word(sale.disclosure),
@@ -220,6 +251,8 @@ impl SaleBody {
             parent_id: sale.extra.parent.map(|id| id.to_string()),
             reminders: None,
             reminders_missed: None,
+            units_to_take: None,
+            warnings: None,
             version: sale.row.version,
             created_at: rfc3339::format(sale.row.created.now),
             updated_at: rfc3339::format(sale.row.updated.now),
@@ -229,8 +262,9 @@ impl SaleBody {
 }
 
 /// A sale of a limited number of units.
-#[derive(Serialize, Deserialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 #[schema(example = json!({
     "product_id": "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA", "title": "Spring", "units": 50,
     "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
@@ -289,6 +323,16 @@ pub struct NewSale {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
     pub access: Option<Access>,
+    /// Makes its orders pre-orders with this first day of shipping; default: that of the product.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date, example = "2027-03-01")]
+    pub ships_from: Option<String>,
+    /// Hides the sale from buyers until you set `draft` to `false`. Nothing else changes for them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub draft: bool,
+    /// Adds the units that the available stock lacks as new ones. It needs the permission `stock:adjust`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restock: bool,
     /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
     /// without it, that is taken for a typo.
     #[serde(default)]
@@ -381,6 +425,12 @@ patch! {
         pub limit_by: Option<Vec<Identity>> as Option<Vec<words::Identity>>,
         /// Counts for later orders and entries.
         pub access: Access as words::SaleAccess,
+        /// Moves the day of this sale's unshipped orders, and mails their buyers; `null`: that of the product.
+        /// The only field of a closed sale.
+        #[schema(format = Date, example = "2027-03-01")]
+        pub ships_from: Option<String>,
+        /// `false` publishes a draft. A published sale cannot become a draft again.
+        pub draft: bool,
     }
 }
 

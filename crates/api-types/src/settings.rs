@@ -40,8 +40,8 @@ pub struct SettingsBody {
     #[serde(default = "crate::admission::account_only")]
     #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
-    /// Whether waiting buyers get a mail when they enter a draw, and when all units are sold and
-    /// paid for.
+    /// Whether waiting buyers get a mail when they join a draw or a waitlist, and when they were not drawn or
+    /// all units are paid for.
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,

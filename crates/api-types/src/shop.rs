@@ -68,6 +68,9 @@ pub struct ShopBody {
     #[serde(default)]
     #[schema(required = true)]
     pub phone_required: bool,
+    /// Where and when buyers get the items that are not shipped, in plain text.
+    #[schema(example = "Torstraße 1, Saturdays from 8 to 12")]
+    pub pickup_instructions: Option<String>,
     /// Whether buyers can withdraw from the contract online, as the EU requires.
     #[serde(default)]
     #[schema(required = true)]
@@ -246,6 +249,7 @@ impl ShopBody {
             intro: profile.intro.clone(),
             delivery_time: profile.delivery_time.clone(),
             phone_required: profile.phone_required,
+            pickup_instructions: profile.pickup_instructions.clone(),
             payment_instructions: profile.payment_instructions.clone(),
             withdrawal: profile.withdrawal,
             languages: if profile.languages.is_empty() {
@@ -364,6 +368,9 @@ patch! {
         pub delivery_time: Option<String>,
         /// Whether new addresses, orders and waitlist entries need a phone number.
         pub phone_required: bool,
+        /// Where and when buyers get the items that are not shipped, in plain text.
+        #[schema(max_length = 1_000, example = "Torstraße 1, Saturdays from 8 to 12")]
+        pub pickup_instructions: Option<String>,
         /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
         pub withdrawal: bool,
         /// The languages of pages and mails: `en`, `ko` or `de`. The first is the default.

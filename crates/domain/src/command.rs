@@ -77,8 +77,8 @@ pub use crate::restore::command::{
 };
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
-    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
-    SaleVariantAdd,
+    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
+    SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
 };
 pub use crate::second_factor::command::{
     SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
@@ -140,6 +140,7 @@ macro_rules! commands {
         /// The requested action.
         #[derive(Clone, PartialEq, Eq, Debug)]
         #[expect(missing_docs, reason = "each variant holds the command of its name")]
+        #[expect(clippy::large_enum_variant, reason = "the shop's profile is not much larger than an order")]
         pub enum Action {
             $($name($name),)*
         }
@@ -266,8 +267,8 @@ macro_rules! list_commands {
     2 ProductUpdate,
     3 ProductSetStatus,
     4 StockAdjust,
-    5 SaleCreate,
-    6 SaleUpdate,
+    5 SaleCreate + SaleCreateExtra,
+    6 SaleUpdate + SaleUpdateExtra,
     7 SaleAllot,
     8 SalePause,
     9 SaleResume,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use firstcome_domain::command::MailingStep;
 use firstcome_domain::mailing::row::MailingsUnderWay;
-use firstcome_domain::mailing::{Mailing, Stage, walk};
+use firstcome_domain::mailing::{Mailing, Stage, not_drawn, walk};
 use firstcome_domain::{Action, Command, MessageId, Millis, Outcome, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -53,9 +53,12 @@ fn under_way(rows: &ReadView, limit: usize) -> Vec<MessageId> {
 }
 
 /// Returns the unfinished mailings that can advance now. Those that would queue mail are left out
-/// while the outbox or the daily limit has no room.
+/// while the outbox or the daily limit has no room, and so are those that wait for the winners of a draw.
 fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     let mut ids = under_way(rows, usize::MAX);
+    ids.retain(|id| {
+        rows.get::<Mailing>(*id).is_some_and(|it| !not_drawn::is_waiting(rows, &it, now))
+    });
     // Waits until there is room for a full step: one step per sent mail would double the log
     // entries.
     let is_full =

@@ -22,13 +22,14 @@ use firstcome_domain::command::{
     Permission, ProductChanges, ProductSetStatus, ProductUpdate, ProviderReport,
     ReconciliationReport, ReconciliationRequest, RefundRetry, RekeyedUser, RequestedLine,
     Resolution, RestoreSource, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw,
-    Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SecondFactorBegin, SecondFactorConfirm,
-    SecondFactorRemove, SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose,
-    SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement,
-    ShipTo, ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate,
-    UserUpdateExtra, UsersRekey, VariantCreate, VariantCreateExtra, WaitlistJoin, WaitlistLeave,
-    WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
-    WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    Role, RoundEnd, SaleCreate, SaleUpdate, SaleUpdateExtra, Scopes, SecondFactorBegin,
+    SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew, SecondFactorReset,
+    SecondFactorRestore, SessionClose, SessionIssue, SessionOpen, SessionOpenWithCode,
+    SessionRotate, SettingsUpdate, Settlement, ShipTo, ShopUpdate, Tick, UserErase, UserManage,
+    UserReveal, UserSignUp, UserUpdate, UserUpdateExtra, UsersRekey, VariantCreate,
+    VariantCreateExtra, WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay,
+    WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder,
+    WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -297,6 +298,7 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
         disclosure: None,
         waitlist: None,
         admission: AdmissionChanges::default(),
+        extra: SaleUpdateExtra::default(),
     };
     let end = ProductSetStatus { id: shop::PRODUCT, if_version: 1, discontinued: true };
     let settings = SettingsUpdate { if_version: 0, settings: Settings::default() };

@@ -4,8 +4,8 @@ use std::sync::OnceLock;
 
 use firstcome_domain::command::{
     Action, Actor, Adjustment, Allotment, Command, OrderCancel, OrderCreate, PaymentSettle,
-    ProductCreate, RequestedLine, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
-    Settlement, StockAdjust,
+    ProductCreate, RequestedLine, Role, SaleAllot, SaleClose, SaleCreate, SaleCreateExtra,
+    SalePause, SaleResume, Settlement, StockAdjust,
 };
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::product::ProductExtra;
@@ -79,6 +79,7 @@ pub fn sale(n: u8, units: u64, opens_at: i64, closes_at: Option<i64>) -> Action 
         allow_past: true,
         variants: Vec::new(),
         admission: Admission::default(),
+        extra: SaleCreateExtra::default(),
     })
 }
 

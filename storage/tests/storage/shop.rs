@@ -10,10 +10,10 @@ use firstcome_domain::command::{
     Attempt, Command, EffectReport, EmailCodeConfirm, EmailCodeRequest, FeatureLevelRaise,
     LoginFail, OrderCancel, OrderCreate, OrderShip, PasswordChange, PasswordReset, PaymentSettle,
     Permission, ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest,
-    RequestedLine, SaleClose, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue,
-    SessionOpen, SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp,
-    UserUpdate, UserUpdateExtra, WaitlistJoin, WaitlistLeave, WishlistClear, WishlistOrder,
-    WishlistRemove, WishlistSet,
+    RequestedLine, SaleClose, SaleCreate, SaleUpdate, SaleUpdateExtra, Scopes, SessionClose,
+    SessionIssue, SessionOpen, SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage,
+    UserSignUp, UserUpdate, UserUpdateExtra, WaitlistJoin, WaitlistLeave, WishlistClear,
+    WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{
@@ -314,6 +314,7 @@ impl Stream {
                 disclosure: None,
                 waitlist: None,
                 admission: AdmissionChanges::default(),
+                extra: SaleUpdateExtra::default(),
             })),
             // Some buyers only wish. That draws nothing, so the others stay as they are.
             _ if revision.is_multiple_of(9) => match revision / 9 % 8 {

@@ -1,6 +1,6 @@
 //! The product and the sale that tests begin with. A test overrides the fields that it is about.
 
-use firstcome_domain::command::{AccessCodesAdd, DrawThrow};
+use firstcome_domain::command::{AccessCodesAdd, DrawThrow, SaleCreateExtra};
 use firstcome_domain::command::{Action, FeatureLevelRaise};
 use firstcome_domain::command::{ImageAdd, ImageChunkPut};
 use firstcome_domain::draw::{DrawPlan, Randomness};
@@ -48,6 +48,7 @@ pub fn sale(id: SaleId, product: ProductId, units: u64) -> SaleCreate {
         allow_past: true,
         variants: Vec::new(),
         admission: Admission::default(),
+        extra: SaleCreateExtra::default(),
     }
 }
 

@@ -203,6 +203,7 @@ pub fn actions() -> Vec<Action> {
             allow_past: true,
             variants: Vec::new(),
             admission: Admission::default(),
+            extra: SaleCreateExtra::default(),
         }),
         Action::SaleUpdate(SaleUpdate {
             id: SALE,
@@ -216,6 +217,7 @@ pub fn actions() -> Vec<Action> {
             disclosure: Some(Disclosure::Exact),
             waitlist: None,
             admission: AdmissionChanges::default(),
+            extra: SaleUpdateExtra::default(),
         }),
         Action::SaleAllot(SaleAllot {
             id: SALE,
@@ -1346,6 +1348,7 @@ pub fn level_6_actions() -> Vec<Action> {
     .into_iter()
     .chain(packing_actions())
     .chain(grace_actions())
+    .chain(next_drop_actions())
     .collect()
 }
 
@@ -1384,6 +1387,33 @@ fn packing_actions() -> Vec<Action> {
         Action::OrderRedirect(OrderRedirect(redirect)),
         Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }),
         Action::ShopUpdate(ShopUpdate { if_version: 385, profile }),
+    ]
+}
+
+/// Returns samples of what feature level 6 added to the commands about sales and the shop's profile.
+fn next_drop_actions() -> Vec<Action> {
+    let ships_from = Some(Date::of(Millis::new(401 * 86_400_000)));
+    let extra = SaleCreateExtra { ships_from, is_draft: true, restocks: true };
+    let update = SaleUpdate {
+        id: SALE,
+        if_version: 402,
+        title: None,
+        price: None,
+        opens_at: None,
+        closes_at: None,
+        per_customer_limit: None,
+        pay_within_ms: None,
+        disclosure: None,
+        waitlist: None,
+        admission: AdmissionChanges::default(),
+        extra: SaleUpdateExtra { ships_from: Some(ships_from), is_draft: Some(false) },
+    };
+    let profile =
+        Profile { pickup_instructions: Some("At the door.".into()), ..Profile::default() };
+    vec![
+        Action::SaleCreate(SaleCreate { extra, ..fixture::sale(SALE, PRODUCT, 403) }),
+        Action::SaleUpdate(update),
+        Action::ShopUpdate(ShopUpdate { if_version: 404, profile }),
     ]
 }
 

@@ -146,13 +146,15 @@ pub(super) fn customer_of(
     user: Option<&User>,
 ) -> Result<OrderCustomerBody, Problem> {
     let shown = user.map(|user| user_body(&call.app.keys, user)).transpose()?;
-    let (name, email) = shown.map(|it| (it.name, it.email)).unwrap_or_default();
+    let (name, email, language) =
+        shown.map(|it| (it.name, it.email, it.language)).unwrap_or_default();
     let address = address_of(call, order, user)?;
     Ok(OrderCustomerBody {
         order_id: order.id.to_string(),
         customer_id: order.customer.to_string(),
         name: name.or_else(|| address.as_ref().map(|it| it.recipient.clone())),
         email,
+        language,
         address,
     })
 }

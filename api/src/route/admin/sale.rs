@@ -7,14 +7,14 @@ use firstcome_api_types::sale::{
     SaleBody, SaleCancellation, SaleChange, SaleContext,
 };
 use firstcome_domain::command::{
-    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
-    SaleVariantAdd,
+    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
+    SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::admission::Admission;
-use firstcome_domain::sale::{Disclosure, Sale};
+use firstcome_domain::sale::{Disclosure, Sale, Warning, advice};
 use firstcome_domain::value::VARIANTS_MAX;
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Feature, Outcome, Permission, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
 use uuid::Uuid;
@@ -25,13 +25,14 @@ use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
+use crate::response::warnings;
 use crate::route::table::routes;
 
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
     /// Creates a sale. Its units come out of the available stock of the product, or of each
-    /// variant.
+    /// variant. The response has `warnings` about what you have probably not intended.
     create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
 
     /// Changes a sale. Once it is open, its opening is fixed, and its price unless it is paused.
@@ -81,7 +82,7 @@ routes! {
 
 /// The order in which a response lists invalid fields.
 const ORDER: &str = "title variants units price amount opens_at closes_at per_customer_limit \
-    pay_within_seconds opening admit_per_second waitlist delta from sale_id reason";
+    pay_within_seconds opening admit_per_second waitlist ships_from draft delta from sale_id reason";
 
 fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u64)> {
     fields.range("/variants", named.len(), 1..=VARIANTS_MAX);
@@ -92,6 +93,10 @@ fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u6
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let body: NewSale = call.json()?;
+    if body.restock && !call.caller()?.may(Permission::StockAdjust) {
+        let detail = "Adding units with restock needs the permission stock:adjust.";
+        return Err(Problem::new(Code::PermissionDenied).detail(detail));
+    }
     let id = SaleId::new(Uuid::now_v7().as_u128());
     let mut fields = Fields::default();
     let variants = body.variants.as_deref().map(|named| variants(named, &mut fields));
@@ -130,13 +135,41 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             limit_by: admission.limit_by.flatten(),
             needs_code: admission.needs_code.unwrap_or_default(),
         },
+        extra: SaleCreateExtra {
+            ships_from: body.ships_from.and_then(|text| fields.date("/ships_from", &text)),
+            is_draft: body.draft,
+            restocks: body.restock,
+        },
     };
     fields.finish_with(command.check(), ORDER)?;
     product.ok_or_else(|| Problem::new(Code::NotFound).detail("There is no such product."))?;
-    answer(&call, &call.propose(Action::SaleCreate(command)).await?)
+    let reply = call.propose(Action::SaleCreate(command)).await?;
+    let (sale, body) = decided(&reply)?;
+    let warnings = Some(warnings::bodies(&first_warnings(&call, &reply, sale).await));
+    respond(&call, &reply, &SaleBody { warnings, ..body })
+}
+
+/// Returns the warnings about a sale that was just created. Below feature level 6 the sale does not store
+/// them, so they are computed from the current rows, and left out if those cannot be read.
+async fn first_warnings(call: &Call, reply: &Reply, sale: &Sale) -> Vec<Warning> {
+    if call.app.node.level().has(Feature::NextDrop) || call.await_applied(reply).await.is_err() {
+        return sale.extra.first_warnings.clone();
+    }
+    call.app.node.read(|rows| advice::warnings(rows, sale)).unwrap_or_default()
 }
 
 fn answer(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
+    respond(call, reply, &decided(reply)?.1)
+}
+
+fn respond(call: &Call, reply: &Reply, sale: &SaleBody) -> Result<ApiResponse, Problem> {
+    let answer = call.wrote(sale, reply)?.tagged(sale.version);
+    let created = call.route.status == 201;
+    Ok(if created { answer.located(format!("/v1/sales/{}", sale.id)) } else { answer })
+}
+
+/// Returns the sale in the outcome of a command, as a row and as staff see it.
+fn decided(reply: &Reply) -> Result<(&Sale, SaleBody), Problem> {
     let (sale, pool, discontinued, variants) = match &reply.outcome {
         Outcome::Done(Done::Sale(sale, pool, discontinued)) => (sale, pool, discontinued, &[][..]),
         Outcome::Done(Done::ParentSale(sale, pool, discontinued, variants)) => {
@@ -152,10 +185,7 @@ fn answer(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
         now: reply.decided.now,
         staff: true,
     };
-    let answer = call.wrote(&SaleBody::of(&context), reply)?;
-    let answer = answer.tagged(sale.row.version);
-    let created = call.route.status == 201;
-    Ok(if created { answer.located(format!("/v1/sales/{}", sale.id)) } else { answer })
+    Ok((sale, SaleBody::of(&context)))
 }
 
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
@@ -181,6 +211,10 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         disclosure: body.disclosure.map(Disclosure::from),
         waitlist: body.waitlist,
         admission: admission.read(&call, id, &mut fields)?,
+        extra: SaleUpdateExtra {
+            ships_from: body.ships_from.map(|text| fields.date("/ships_from", &text?)),
+            is_draft: body.draft,
+        },
     };
     fields.finish_with(command.check(), ORDER)?;
     answer(&call, &call.propose(Action::SaleUpdate(command)).await?)

@@ -16,7 +16,7 @@ use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::product::row::{ProductsBySku, sku_key, words};
 use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::reminder::ReminderList;
-use firstcome_domain::sale::{Phase, Sale};
+use firstcome_domain::sale::{Phase, Sale, advice};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::{RowStamp, VARIANTS_MAX};
 use firstcome_domain::{Permission, Revision, View as _};
@@ -32,7 +32,7 @@ use crate::request::paging::ListName;
 use crate::request::query::wrong;
 use crate::response::cache::ReadTime;
 use crate::response::success::ApiResponse;
-use crate::response::{shelf, variant_images};
+use crate::response::{shelf, variant_images, warnings};
 use crate::route::table::routes;
 
 pub(super) const READ: Spec = Spec {
@@ -193,6 +193,9 @@ fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Opti
         let list = view.get::<ReminderList>(sale.whole());
         body.reminders = Some(list.as_ref().map_or(0, |it| it.booked));
         body.reminders_missed = Some(list.map_or(0, |it| it.missed));
+        let parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
+        body.units_to_take =
+            sale.extra.is_draft.then(|| parts.map(|it| it.extra.units_to_take).sum());
     }
     Some(body)
 }
@@ -220,6 +223,11 @@ pub(super) fn visible(view: &ReadView, id: ProductId, staff: bool) -> Option<Arc
     view.get::<Product>(id).filter(|product| staff || !product.extra.is_draft)
 }
 
+/// Checks whether the caller may see a sale: they are staff, or neither the sale nor its product is a draft.
+pub(super) fn is_visible(view: &ReadView, sale: &Sale, staff: bool) -> bool {
+    (staff || !sale.extra.is_draft) && visible(view, sale.product, staff).is_some()
+}
+
 /// Reads the stock pool of a product or sale. A missing pool is a bug: it is logged, and an empty
 /// pool is returned.
 pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
@@ -240,7 +248,9 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
             .iter()
             .filter(|sale| !sale.is_over(time.for_sale(sale)))
             .filter_map(|sale| sale_body(view, sale, time, staff));
-        let shown = product_body(view, &product, staff).with_sales(sales.collect());
+        let mut shown = product_body(view, &product, staff).with_sales(sales.collect());
+        shown.last_sale_id =
+            staff.then(|| view.last_sale_of(id)).flatten().map(|it| it.to_string());
         // The cache can check the size of JSON only, and many large sales add up.
         let variants: usize = shown.sales.iter().flatten().map(|sale| sale.variants.len()).sum();
         let response = if variants > VARIANTS_MAX {
@@ -300,8 +310,9 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
-        let shown = sale_body(view, &sale, time, staff);
-        let response = call.typed(shown.ok_or_else(|| missing("sale"))?)?;
+        let mut shown = sale_body(view, &sale, time, staff).ok_or_else(|| missing("sale"))?;
+        shown.warnings = staff.then(|| warnings::bodies(&advice::warnings(view, &sale)));
+        let response = call.typed(shown)?;
         Ok(response.tagged(sale.row.version).polled(sale.opens_at, 0))
     })
     .await

@@ -19,7 +19,7 @@ use firstcome_secrets::fairness::Statement;
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, stream};
 
-use super::catalogue::{READ, is_staff, missing, visible};
+use super::catalogue::{READ, is_staff, is_visible, missing};
 use crate::app::App;
 use crate::limit::budget::Holder;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
@@ -77,13 +77,13 @@ pub(super) async fn read_sale<R>(
 fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
     let took_place =
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
-    let is_visible = |sale: &Arc<Sale>| {
-        visible(view, sale.product, staff).is_some()
+    let is_shown = |sale: &Arc<Sale>| {
+        is_visible(view, sale, staff)
             || view
                 .get::<Sale>(sale.whole())
                 .is_some_and(|whole| whole.sales_with_stock().any(took_place))
     };
-    view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))
+    view.get::<Sale>(id).filter(is_shown).ok_or_else(|| missing("sale"))
 }
 
 pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem> {

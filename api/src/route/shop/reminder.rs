@@ -7,7 +7,7 @@ use firstcome_domain::reminder::{Booking, SaleReminder};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::{Action, Done, Outcome, SaleId, View as _};
 
-use super::catalogue::{missing, visible};
+use super::catalogue::{is_visible, missing};
 use crate::openapi::spec::IfMatch;
 use crate::pipeline::call::{Call, Read, unexpected};
 use crate::problem::{Code, Problem};
@@ -47,8 +47,9 @@ async fn book(call: Call) -> Result<ApiResponse, Problem> {
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let (id, caller, now): (SaleId, _, _) = (call.id()?, call.caller()?, call.now());
     let read = call.read(|view| {
-        let sale = view.get::<Sale>(id).filter(|sale| !sale.is_over(now))?;
-        visible(view, sale.product, false)?;
+        let sale = view
+            .get::<Sale>(id)
+            .filter(|sale| !sale.is_over(now) && is_visible(view, sale, false))?;
         let reminder = view.get::<SaleReminder>((sale.whole(), caller.id))?;
         Booking::of(view, &reminder, caller.session)
     });

@@ -9,7 +9,7 @@ use firstcome_services::sale_feed::{self, SaleState};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
-use super::catalogue::{READ, is_staff, missing, visible};
+use super::catalogue::{READ, is_staff, is_visible, missing};
 use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
@@ -41,7 +41,8 @@ routes! {
 async fn events(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
     let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);
-    let read = call.read(|view| visible(view, view.get::<Sale>(id)?.product, staff)).await?;
+    let read =
+        call.read(|view| view.get::<Sale>(id).filter(|sale| is_visible(view, sale, staff))).await?;
     read.value.ok_or_else(|| missing("sale"))?;
     let updates =
         call.app.options.sale_feed.watch(&call.app.node, id).ok_or_else(|| missing("sale"))?;

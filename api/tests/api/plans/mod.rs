@@ -6,8 +6,10 @@ mod daily_mail;
 mod desk;
 mod integration;
 mod line;
+mod line_news;
 mod lines;
 mod messages;
+mod next_drop;
 mod order_facts;
 mod orders;
 mod other_shop;
@@ -24,7 +26,8 @@ use std::cell::{Cell, RefCell};
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::mailing::row::MailingsUnderWay;
+use firstcome_domain::mailing::not_drawn;
+use firstcome_domain::mailing::row::{Mailing, MailingsUnderWay};
 use firstcome_domain::{MessageId, UserId, View as _};
 use serde_json::{Value, json};
 
@@ -214,7 +217,15 @@ impl Shop {
     async fn idle(&self) {
         let (first, last) = (MessageId::new(0), MessageId::new(u128::MAX));
         eventually(async || {
-            let left = self.site.node.read(|rows| rows.scan::<MailingsUnderWay>(first, last, 1));
+            let now = firstcome_api_types::rfc3339::parse(&self.site.instant(0)).unwrap();
+            let left = self.site.node.read(|rows| {
+                let mut ids = rows.scan::<MailingsUnderWay>(first, last, 100);
+                ids.retain(|id| {
+                    rows.get::<Mailing>(*id)
+                        .is_some_and(|it| !not_drawn::is_waiting(rows, &it, now))
+                });
+                ids
+            });
             left.unwrap().first().map_or(Ok(()), |id| Err(id.to_string()))
         })
         .await;

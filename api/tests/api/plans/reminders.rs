@@ -70,6 +70,9 @@ async fn a_reminder_comes_an_hour_ahead_with_the_chosen_variant_and_follows_a_po
 
     shop.patch(SALES, &sale, json!({ "opens_at": shop.site.instant(DAY_MS) })).await.is(200);
     assert_eq!(ann.reminder("GET", &sale).await.is(200)["status"], "scheduled");
+    for person in [&ann, &bob] {
+        person.mail().await.says(&["The opening has changed."]);
+    }
     advance(&shop.site, DAY - 30 * 60).await;
     ann.reminder_mail(&sale).await.says(&["The time has changed"]);
     bob.reminder_mail(&sale).await.says(&["From ₩15,000"]).lacks(&["has changed"]);

@@ -3,20 +3,22 @@
 use firstcome_api_types::admission::OpeningBody;
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
+use firstcome_api_types::sale::{NewSale, NewSaleVariant, SaleBody};
 use firstcome_api_types::variant::ProductVariantBody;
-use firstcome_terminal::client::{Client, show};
+use firstcome_domain::sale::advice::SafeDefaults;
+use firstcome_terminal::client::{Client, print};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use firstcome_terminal::parse;
 use serde_json::Value;
 
-use super::{admission, shown};
+use super::{admission, sale_only, shown, warn};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
 
 #[derive(clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(super) struct Args {
     /// Product id (prd_...).
     #[arg(long, value_parser = parse::id)]
@@ -53,6 +55,19 @@ pub(super) struct Args {
     /// Customers may wait in line when it is sold out.
     #[arg(long)]
     waitlist: bool,
+    /// Make it a pre-order with this first day of shipping, such as 2027-03-01 [default: the product's].
+    #[arg(long, value_name = "DATE")]
+    ships_from: Option<String>,
+    /// Add the units that the product's available stock lacks as new ones.
+    #[arg(long)]
+    restock: bool,
+    /// Hide the sale from buyers until `sale update --draft false`.
+    #[arg(long)]
+    draft: bool,
+    /// Use the defaults of the console's New drop: the winners of a draw get at least 12 hours to pay, and
+    /// the product is sold only in sales. For a draft, repeat this flag when you publish it.
+    #[arg(long)]
+    safe_defaults: bool,
     #[command(flatten)]
     admission: admission::Flags,
     /// Allow a sale that is already over, or opens more than a day ago or in over five years.
@@ -80,7 +95,7 @@ impl Args {
             );
         }
         let opens_at = time::resolve(client, "--opens-at", Some(self.opens_at), format).await?;
-        let sale = NewSale {
+        let mut sale = NewSale {
             product_id: self.product,
             title: self.title,
             units: self.units,
@@ -90,18 +105,45 @@ impl Args {
             closes_at: time::resolve(client, "--closes-at", self.closes_at, format).await?,
             per_customer_limit: self.limit_per_customer.unwrap_or(1),
             pay_within_seconds: self.pay_within.map(signed),
-            disclosure: DisclosureBody::default(),
             waitlist: self.waitlist,
-            opening: None,
-            admit_per_second: None,
-            limit_by: None,
-            access: None,
+            ships_from: self.ships_from.map(parse::day),
+            draft: self.draft,
+            restock: self.restock,
             allow_past: self.allow_past,
+            ..NewSale::default()
         };
+        let mut is_sale_only = false;
+        if self.safe_defaults {
+            let defaults =
+                SafeDefaults::of(self.admission.asks_for_draw(), shop_pay_within(client).await?);
+            sale.pay_within_seconds = sale.pay_within_seconds.or(defaults.pay_within_seconds);
+            is_sale_only = defaults.sale_only;
+        }
         let mut body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &OpeningBody::default(), client, format).await?;
-        show(client, op::create_sale::OPERATION.with_fields::<()>(&[], body), format, shown).await
+        if is_sale_only && !sale.draft {
+            // This comes first, so that the other units are never for sale beside the new sale.
+            sale_only::set(client, &sale.product_id, format).await?;
+        }
+        let response = client.send(op::create_sale::OPERATION.with_fields::<()>(&[], body)).await?;
+        let exit = print(&response, format, shown)?;
+        if is_sale_only && sale.draft && !format.is_json() {
+            output::remark(
+                format,
+                "publish the draft with `firstcome sale update ID --draft false --safe-defaults`",
+            );
+        }
+        if format == Format::Ids {
+            response.parse_success::<SaleBody>()?.iter().for_each(warn);
+        }
+        Ok(exit)
     }
+}
+
+/// Returns the shop's time to pay in seconds. Only admins may read it, so it is 0 for other staff.
+async fn shop_pay_within(client: &Client) -> anyhow::Result<i64> {
+    let settings = client.send(op::get_settings()).await?.parse_success::<Value>()?;
+    Ok(settings.and_then(|it| it["pay_within_seconds"].as_i64()).unwrap_or(0))
 }
 
 fn parse_variant(text: &str) -> Result<(String, u64), &'static str> {

@@ -1,8 +1,10 @@
 //! `firstcome sale ...`: sales of a limited number of units.
 
 mod admission;
+mod call_off;
 mod create;
 mod remind;
+mod sale_only;
 mod test_checkout;
 mod update;
 
@@ -15,7 +17,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::refund::NewRefundRetry;
 use firstcome_api_types::sale::{
-    AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleCancellation, SaleVariantBody,
+    AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleVariantBody,
 };
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
@@ -25,6 +27,7 @@ use firstcome_terminal::client::{Paging, Remote, page_table, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, cells, object, object_with_table};
 use firstcome_terminal::parse;
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::order::extension;
@@ -36,12 +39,13 @@ pub(super) const TOTALS_TIME: Duration = Duration::from_mins(1);
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome sale create --product prd_... --title Spring --units 500 --opens-at +10s
+  firstcome sale create --product prd_... --title Spring --units 500 --opens-at +10s --safe-defaults
+  firstcome sale create --product prd_... --title \"Round 2\" --units 80 --restock --ships-from 2027-06-01
   firstcome sale create --product prd_... --title Night --units 50 --opens-at 2026-12-01T20:00:00Z \\
       --closes-at 2026-12-01T22:00:00Z --limit-per-customer 2
   firstcome sale create --product prd_... --title Drop --variant RUN-42=10 --variant RUN-43=8 \\
       --opens-at 2026-12-04T10:00
-  firstcome sale create --product prd_... --title Fair --units 500 --opens-at +1d \\
+  firstcome sale create --product prd_... --title Fair --units 500 --opens-at +1d --safe-defaults \\
       --opening draw --randomness beacon --admit-per-second 24 --limit-by account,mailbox
   firstcome sale line sal_...
   firstcome sale access-codes sal_... --count 200 > codes.txt
@@ -299,9 +303,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let body = AddedSaleVariant { product_id: product, units, price };
             show(&client, op::add_sale_variant(&id, &body), format, shown).await
         }
-        Verb::CallOff { id, reason } => {
-            show(&client, op::call_off_sale(&id, &SaleCancellation { reason }), format, shown).await
-        }
+        Verb::CallOff { id, reason } => call_off::run(&client, &id, reason, format).await,
         Verb::RetryRefunds { id, reason } => {
             show(&client, op::retry_sale_refunds(&id, &NewRefundRetry { reason }), format, object)
                 .await
@@ -335,10 +337,20 @@ fn extended(extension: &Value) -> String {
     shown(extension)
 }
 
-/// Formats a sale for the terminal, with its variants as a table.
+/// Prints the warnings about a sale on stderr.
+fn warn(sale: &SaleBody) {
+    for it in sale.warnings.iter().flatten() {
+        firstcome_terminal::output::note(&format!("warning: {} ({})", it.detail, it.code));
+    }
+}
+
+/// Formats a sale for the terminal, with its variants as a table. Its warnings go to stderr.
 fn shown(sale: &Value) -> String {
+    let mut sale = sale.clone();
+    SaleBody::deserialize(&sale).iter().for_each(warn);
+    sale.as_object_mut().map(|it| it.remove("warnings"));
     let headers = ["SALE", "OPTIONS", "SKU", "PRICE", "STATE", "AVAILABLE", "HELD", "SOLD"];
-    object_with_table(sale, "variants", &headers, |it: &SaleVariantBody| {
+    object_with_table(&sale, "variants", &headers, |it: &SaleVariantBody| {
         let units = it.stock.numbers.map(|units| [units.available, units.held, units.sold]);
         let [available, held, sold] = units.map(|units| units.map(Some)).unwrap_or_default();
         let options = options_text(&it.options);
@@ -365,6 +377,7 @@ fn list(page: &List<SaleBody>) -> String {
     let headers = ["ID", "TITLE", "STATE", "OPENS AT", "CLOSES AT", "PRICE", "VARIANTS"];
     page_table(page, &headers, |it| {
         let variants = Some(it.variants.len()).filter(|count| *count > 0);
-        cells![it.id, it.title, it.state, it.opens_at, it.closes_at, it.price, variants]
+        let state = if it.draft { format!("{} (draft)", it.state) } else { it.state.to_string() };
+        cells![it.id, it.title, state, it.opens_at, it.closes_at, it.price, variants]
     })
 }

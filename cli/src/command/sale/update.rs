@@ -8,8 +8,8 @@ use firstcome_terminal::output::Format;
 use firstcome_terminal::parse;
 use serde_json::Value;
 
-use super::{admission, shown};
-use crate::command::argument::{signed, with_raw};
+use super::{admission, sale_only, shown, warn};
+use crate::command::argument::{or_null, signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
 
@@ -46,6 +46,16 @@ pub(super) struct Args {
     /// Whether customers may wait in line when it is sold out.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
+    /// New first day of shipping for this sale's unshipped orders, also once it is closed; an empty value
+    /// gives them the product's.
+    #[arg(long, value_name = "DATE")]
+    ships_from: Option<String>,
+    /// With false, publishes a draft.
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
+    draft: Option<bool>,
+    /// When publishing a draft, first make its product available only in sales, as the console does.
+    #[arg(long, requires = "draft")]
+    safe_defaults: bool,
     #[command(flatten)]
     admission: admission::Flags,
 }
@@ -64,11 +74,25 @@ impl Args {
             per_customer_limit: self.limit_per_customer,
             pay_within_seconds: self.pay_within.map(signed).map(Some),
             waitlist: self.waitlist,
+            ships_from: self.ships_from.map(parse::day).map(or_null),
+            draft: self.draft,
             ..SaleChange::default()
         };
         let mut body = with_raw(&change, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &sale.opening, client, format).await?;
         let change = op::update_sale::OPERATION.with_fields::<()>(&[&self.id], body);
-        show(client, change.if_match(read.etag()?), format, shown).await
+        let publishes = sale.draft && self.draft == Some(false);
+        if publishes && self.safe_defaults {
+            sale_only::set(client, &sale.product_id, format).await?;
+        }
+        let exit = show(client, change.if_match(read.etag()?), format, shown).await?;
+        // The sale is published even if its warnings cannot be read now.
+        if publishes
+            && !format.is_json()
+            && let Ok(sale) = client.get(op::get_sale(&self.id)).await
+        {
+            warn(&sale);
+        }
+        Ok(exit)
     }
 }

@@ -215,6 +215,13 @@ features! {
     /// An incident can quote the provider, a missing webhook is recorded, and Stripe can offer other
     /// methods than cards.
     ProviderSetup,
+    /// A sale can be a draft, bring in new units and have its own first day of shipping. It keeps the
+    /// warnings about it from when it was created.
+    NextDrop,
+    /// Entrants who were not drawn, buyers who join a waitlist and holders of a reminder get more news.
+    LineNews,
+    /// The profile says where to pick up items that are not shipped.
+    PickUp,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -11,7 +11,7 @@ use crate::order::command::ShipTo;
 use crate::product::command::{ProductChanges, ProductCreate, ProductUpdate};
 use crate::product::row::{Options, Product, ProductExtra};
 use crate::sale::admission::{Admission, AdmissionChanges};
-use crate::sale::command::{SaleCreate, SaleUpdate};
+use crate::sale::command::{SaleCreate, SaleCreateExtra, SaleUpdate, SaleUpdateExtra};
 use crate::sale::row::{Disclosure, Sale, SaleExtra};
 use crate::stock::row::{Balances, Pool, PoolId};
 use crate::waitlist::command::WaitlistJoin;
@@ -78,6 +78,8 @@ struct SaleCreateV1 {
     variants: Vec<(ProductId, u64)>,
     #[serde(with = "absent")]
     admission: Admission,
+    #[serde(skip)]
+    extra: SaleCreateExtra,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -96,6 +98,8 @@ struct SaleUpdateV1 {
     waitlist: Option<bool>,
     #[serde(with = "absent")]
     admission: AdmissionChanges,
+    #[serde(skip)]
+    extra: SaleUpdateExtra,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -7,8 +7,10 @@
 //! written (`notices`), so no rule can forget one.
 
 pub mod command;
+pub mod not_drawn;
 pub(crate) mod notices;
 pub mod people;
+pub(crate) mod plan;
 pub mod row;
 pub(crate) mod rules;
 pub(crate) mod shown;

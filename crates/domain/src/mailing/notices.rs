@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::row::{Content, Detail, Mailing, Stage};
 use super::shown::Shown;
-use super::{people, walk};
+use super::{not_drawn, people, plan, walk};
 use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
@@ -25,7 +25,7 @@ use crate::shop::row::Shop;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
-use crate::waitlist::row::WaitlistEntry;
+use crate::waitlist::row::{ReservingEntry, WaitlistEntry};
 
 /// Starts the automatic mailings that tell buyers and waitlists what this decision changed about a
 /// product or sale.
@@ -55,6 +55,12 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     for mailing in due.into_values() {
         replace(draft, mailing);
     }
+    for (sale, details) in plan::changed(draft) {
+        let has_backlog = !walk::waiting(draft.base()).is_empty();
+        let notice = plan::notice(draft, sale, details, has_backlog);
+        draft.put(notice);
+    }
+    not_drawn::follow(draft);
     line_mails(draft);
 }
 
@@ -208,8 +214,8 @@ fn of_product(view: &dyn RowSource, before: &Product, now: &Product) -> Vec<(Con
 }
 
 /// Returns the sale or product under which a notice about `pool` is stored, using the parent for a
-/// variant. Notices that apply to paid orders always get the product. Returns `None` if a row is
-/// missing, or the notice is irrelevant, as most are once the sale has closed.
+/// variant. Notices that apply to paid orders get the product, unless the sale's own first day of
+/// shipping has changed. Returns `None` if a row is missing, or the notice is irrelevant, as most are once the sale has closed.
 fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
@@ -219,6 +225,10 @@ fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<P
                 let is_news =
                     is_for_unpaid(content) || sale.closed == (*content == Content::Closed);
                 return is_news.then_some(PoolId::Sale(sale.whole()));
+            }
+            let own_day = |it: &Sale| it.extra.ships_from;
+            if draft.base().get::<Sale>(id).is_some_and(|it| own_day(&it) != own_day(&sale)) {
+                return Some(PoolId::Sale(sale.whole()));
             }
             sale.product
         }
@@ -251,7 +261,7 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     walk::start(draft, mailing);
 }
 
-/// If the setting `line_mails` is on, starts the mailings that confirm new draw entries, or tell a
+/// If the setting `line_mails` is on, starts the mailings that confirm new entries, or tell a
 /// waitlist that this decision sold its last units. Each entry gets such a mail once, so a mailing
 /// resumes after the entries that already have it.
 fn line_mails(draft: &mut Draft<'_>) {
@@ -259,11 +269,15 @@ fn line_mails(draft: &mut Draft<'_>) {
     let sold_out = changed::<Pool>(draft).filter(|(before, now)| {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
-    let entered = draft
-        .written::<WaitlistEntry>()
-        .filter(|(before, now)| before.is_none() && now.lot.is_some());
+    let added = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_none());
+    // A program that asks for no reservation has its own pages, and gets no mail that it does not expect.
+    let confirmed = added.filter_map(|(_, it)| match it.lot {
+        Some(_) => Some((Content::Entered, it.pool)),
+        None => (draft.has_written::<ReservingEntry>(it.id) && draft.has(Feature::LineNews))
+            .then_some((Content::Joined, it.pool)),
+    });
     let sold_out = sold_out.map(|(_, pool)| (Content::SoldOut, pool.id));
-    let due: Vec<_> = sold_out.chain(entered.map(|(_, it)| (Content::Entered, it.pool))).collect();
+    let due: Vec<_> = sold_out.chain(confirmed).collect();
     if due.is_empty() || !draft.get::<SettingsExtra>(()).is_some_and(|it| it.line_mails) {
         return;
     }
@@ -273,7 +287,7 @@ fn line_mails(draft: &mut Draft<'_>) {
         }
         let last = draft.get::<Mailing>(content.notice_id(pool));
         let mut mailing = Mailing::new(pool, content, vec![pool], draft.stamp());
-        let is_entered = mailing.content == Content::Entered;
+        let is_entered = mailing.content.is_open_ended();
         mailing.next = match last {
             // The running mailing will reach new entries anyway.
             Some(last) if last.stage == Stage::Line && is_entered => continue,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::not_drawn;
 use super::row::{Audience, Content, Mailing, Position};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, SaleId, WaitlistEntryId};
@@ -14,7 +15,7 @@ use crate::sale::row::{Sale, SalesByProduct};
 use crate::shop::row::Profile;
 use crate::stock::row::PoolId;
 use crate::view::{RowSource, View as _};
-use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
+use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, ReservingEntry, WaitlistEntry};
 
 /// Returns the pools that have the orders and waitlists of a sale, or of a product with all its
 /// variants and sales. `None` if there is no such sale or product.
@@ -118,9 +119,22 @@ impl Mailing {
             Content::CalledOff(_) | Content::Closed => entry.is_waiting() || is_closed,
             Content::Fees => goes_on && entry.country.is_none(),
             Content::Terms | Content::Changed(_) | Content::ShipsFrom => goes_on,
-            Content::Stopped { .. } | Content::RefundRetry | Content::CancelUntil => false,
-            Content::Offer | Content::SoldOut | Content::Delayed => entry.is_waiting(),
-            Content::Entered => entry.is_waiting() && entry.lot.is_some(),
+            Content::Stopped { .. }
+            | Content::RefundRetry
+            | Content::CancelUntil
+            | Content::Plan { .. } => false,
+            Content::Offer | Content::Delayed => entry.is_waiting(),
+            Content::SoldOut => {
+                entry.is_waiting() && !(entry.lot.is_some() && not_drawn::covers(view, entry.pool))
+            }
+            Content::Entered | Content::NotDrawn { .. } => {
+                entry.is_waiting() && entry.lot.is_some()
+            }
+            Content::Joined => {
+                entry.is_waiting()
+                    && entry.lot.is_none()
+                    && view.get::<ReservingEntry>(entry.id).is_some()
+            }
             Content::Shipping(None) => goes_on && entry.country.is_some(),
             Content::Shipping(Some(rules)) => {
                 let before = Profile { shipping: rules.clone(), ..Profile::default() };
@@ -152,6 +166,7 @@ pub fn terms_changed_at(view: &dyn RowSource, entry: &WaitlistEntry) -> Option<M
         (Content::Shipping(None), own),
         (Content::Fees, own),
         (Content::ShipsFrom, product),
+        (Content::ShipsFrom, own),
     ];
     let notices =
         notices.into_iter().filter_map(|(it, target)| view.get::<Mailing>(it.notice_id(target)));

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::kernel::id::{MessageId, OrderId, UserId, WaitlistEntryId};
+use crate::kernel::id::{MessageId, OrderId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::key::Key;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, Stamp};
@@ -77,6 +77,21 @@ pub enum Content {
     Delayed,
     /// Shipping has got worse for some country, and the recipient has named none yet.
     Fees,
+    /// The recipient has entered a draw, and was not drawn. This and the later ones are from level 6 on.
+    NotDrawn {
+        /// Whether the draw has given out its units. The mailing's `since` is then the moment when it had.
+        is_served: bool,
+    },
+    /// The recipient has joined a waitlist to get a reservation.
+    Joined,
+    /// The plan of a sale has changed before its opening, and the recipient has booked a reminder.
+    Plan {
+        /// What has changed.
+        details: BTreeSet<Detail>,
+        /// The log entries that started the previous notices of this kind, oldest first. Only as many are
+        /// kept as one buyer may get.
+        earlier: Vec<Revision>,
+    },
 }
 
 /// One part of an offer, in the order in which a notice names them.
@@ -129,6 +144,9 @@ impl Content {
             Self::Entered => "entered",
             Self::SoldOut => "sold_out",
             Self::Closed => "closed",
+            Self::NotDrawn { .. } => "not_drawn",
+            Self::Joined => "joined",
+            Self::Plan { .. } => "plan",
         }
     }
 
@@ -138,6 +156,17 @@ impl Content {
         let hash = Sha256::new().chain_update(Key::of(&target).as_slice());
         let hash: [u8; 32] = hash.chain_update(self.as_str()).finalize().into();
         MessageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
+    }
+
+    /// Returns the id of the notice that tells the holders of a sale's reminders about a change of plan.
+    pub(crate) fn plan_id(sale: SaleId) -> MessageId {
+        Self::Plan { details: BTreeSet::new(), earlier: Vec::new() }.notice_id(PoolId::Sale(sale))
+    }
+
+    /// Returns whether a mailing with this content also visits the orders and entries that came after its
+    /// start.
+    pub(super) const fn is_open_ended(&self) -> bool {
+        matches!(self, Self::Entered | Self::Joined | Self::NotDrawn { .. })
     }
 
     /// Returns whether a mailing with this content goes through the stage.
@@ -150,6 +179,7 @@ impl Content {
             Self::RefundRetry | Self::CancelUntil => (true, false, false),
             Self::Changed(details) => (false, details.contains(&Detail::Item), true),
             Self::Fees => (false, true, true),
+            Self::NotDrawn { .. } => (true, false, true),
             Self::Stopped { .. } => (false, false, false),
             Self::Terms
             | Self::Shipping(_)
@@ -157,6 +187,8 @@ impl Content {
             | Self::Entered
             | Self::SoldOut
             | Self::Delayed
+            | Self::Joined
+            | Self::Plan { .. }
             | Self::Closed => (false, false, true),
         };
         match stage {
@@ -178,11 +210,11 @@ impl Content {
 /// What a mailing does next.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Stage {
-    /// It updates orders. This stage does not wait for the mail server.
+    /// It updates orders, or waits for the winners of a draw. This stage does not wait for the mail server.
     Orders,
     /// It queues the mails of buyers.
     Buyers,
-    /// It queues the mails of customers on the waitlist.
+    /// It queues the mails of customers on the waitlist, or of those who have booked a reminder.
     Line,
     /// It drops its [`Recipient`] rows.
     Forget,
@@ -240,7 +272,10 @@ impl Mailing {
                 | Content::Fees
                 | Content::ShipsFrom
                 | Content::Offer
-        ) && !(matches!(self.content, Content::Changed(_)) && matches!(mail.about, About::Order(_)))
+                | Content::Plan { .. }
+        ) && mail.about != (About::Reminder { is_last: true })
+            && !(matches!(self.content, Content::Changed(_))
+                && matches!(mail.about, About::Order(_)))
             && self.since.revision != mail.since
             && self.pools.contains(&mail.pool)
     }
@@ -266,6 +301,11 @@ pub enum About {
     Order(OrderId),
     /// A waitlist entry.
     Entry(WaitlistEntryId),
+    /// The recipient's reminder of the sale. From level 6 on.
+    Reminder {
+        /// Whether they get no further notice about this sale.
+        is_last: bool,
+    },
 }
 
 /// Marks a user whose mail a mailing has queued, so that they do not get a second one.

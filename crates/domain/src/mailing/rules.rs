@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::command::{MailingStep, MessageSend, MessageStop, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use super::row::{Audience, Content, Mailing, Stage};
-use super::{people, walk};
+use super::{not_drawn, people, walk};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::effect::row::{Effect, Mail, Notice, Work};
@@ -128,6 +128,8 @@ impl Rule for MailingStep {
             let mut mailing = Arc::unwrap_or_clone(mailing);
             if is_too_late(draft.base(), &mailing) {
                 mailing.stage = Stage::Done;
+            } else if !not_drawn::end_serving(draft, &mut mailing) {
+                return Ok(Done::Accepted);
             }
             let room = walk::room(draft.base(), draft.now(), self.per_day);
             walk::step(draft, mailing, room);
@@ -136,13 +138,34 @@ impl Rule for MailingStep {
     }
 }
 
-/// Returns whether the mailing confirms draw entries for a sale that has since opened or closed,
-/// and should therefore stop. Returns `false` for all other kinds of mailing.
+/// Returns whether a mailing's news is out of date, so that it should stop. Confirmations of draw entries end
+/// when the sale opens or closes, and news for holders of a reminder when it opens. News for entrants who were
+/// not drawn ends when the sale closes, or `line_mails` is turned off.
 pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
-    let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
-        return false;
-    };
-    view.get::<Sale>(id).is_none_or(|sale| sale.opened || sale.closed)
+    let PoolId::Sale(id) = mailing.target else { return false };
+    let sale = || view.get::<Sale>(id);
+    match mailing.content {
+        Content::Entered => sale().is_none_or(|it| it.opened || it.closed),
+        Content::Plan { .. } => sale().is_none_or(|it| it.opened),
+        Content::NotDrawn { .. } => {
+            sale().is_none_or(|it| it.closed) || !not_drawn::is_wanted(view)
+        }
+        Content::Message { .. }
+        | Content::CalledOff(_)
+        | Content::Terms
+        | Content::Shipping(_)
+        | Content::ShipsFrom
+        | Content::Offer
+        | Content::SoldOut
+        | Content::Closed
+        | Content::Stopped { .. }
+        | Content::RefundRetry
+        | Content::Changed(_)
+        | Content::CancelUntil
+        | Content::Delayed
+        | Content::Fees
+        | Content::Joined => false,
+    }
 }
 
 /// Starts the mailing that cancels a sale's orders and tells its customers why.

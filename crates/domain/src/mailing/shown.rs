@@ -61,7 +61,7 @@ impl Shown {
             no_shipping: product.no_shipping,
             is_final_sale: product.extra.is_final_sale,
             cancel_until: product.extra.cancel_until,
-            ships_from: product.extra.ships_from,
+            ships_from: crate::sale::ships_from(&product, sale),
             shipping: view.shop().profile.shipping.clone(),
             is_offered: product.is_offered_in(pool),
         })

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::people;
 use super::row::{About, Content, Mailing, MailingMail, MailingQuota, Position, Recipient, Stage};
+use super::{not_drawn, people, plan};
 use crate::draft::Draft;
 use crate::effect::cap::{self, Cap};
 use crate::effect::queue::{MailByPriority, Priority};
@@ -93,6 +93,7 @@ impl Walk {
     fn stage(&mut self, draft: &mut Draft<'_>) -> bool {
         let keys_of = match self.mailing.stage {
             Stage::Orders | Stage::Buyers => people::orders,
+            Stage::Line if matches!(self.mailing.content, Content::Plan { .. }) => plan::holders,
             Stage::Line => people::entries,
             Stage::Forget => return self.forget(draft),
             Stage::Done => return false,
@@ -100,8 +101,7 @@ impl Walk {
         let pool_at = |it: &Mailing| it.pools.get(usize::try_from(it.pool).ok()?).copied();
         while let Some(pool) = pool_at(&self.mailing) {
             let Mailing { next, since, .. } = self.mailing;
-            let until =
-                if self.mailing.content == Content::Entered { draft.stamp() } else { since };
+            let until = if self.mailing.content.is_open_ended() { draft.stamp() } else { since };
             // Read one extra key, to know where to resume.
             let most = self.looks.saturating_add(1);
             for position in keys_of(draft.base(), pool, next, until.revision, most) {
@@ -120,9 +120,13 @@ impl Walk {
 
     /// Processes one order or waitlist entry: queues its customer's mail if the mailing concerns
     /// them or, in the `Orders` stage, cancels, refunds or updates the order. Returns `false` if
-    /// the step's budget is used up, so that the item must be visited again.
-    fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, (_, id): Position) -> bool {
-        let mailing = &self.mailing;
+    /// the item must be visited again: the step's budget is used up, or the mailing waits for its buyer.
+    fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, position: Position) -> bool {
+        let (mailing, (_, id)) = (&self.mailing, position);
+        if matches!(mailing.content, Content::Plan { .. }) {
+            let about = plan::about(draft.base(), mailing, position);
+            return about.is_none_or(|about| self.tell(draft, UserId::new(id), pool, about));
+        }
         if mailing.stage == Stage::Line {
             let entry = draft.get::<WaitlistEntry>(WaitlistEntryId::new(id));
             let entry = entry.filter(|entry| mailing.concerns_entry(draft.base(), entry));
@@ -132,6 +136,9 @@ impl Walk {
         if mailing.stage == Stage::Buyers {
             return !mailing.concerns_order(&order, pool, draft.level())
                 || self.tell(draft, order.customer, pool, About::Order(order.id));
+        }
+        if matches!(mailing.content, Content::NotDrawn { .. }) {
+            return !not_drawn::waits_for(mailing, &order, draft.now());
         }
         if self.orders == 0 {
             return false;
@@ -153,16 +160,22 @@ impl Walk {
     /// `false` if the step's budget is used up.
     fn tell(&mut self, draft: &mut Draft<'_>, user: UserId, pool: PoolId, about: About) -> bool {
         let (mailing, since) = (self.mailing.id, self.mailing.since.revision);
-        // `Entered` and `SoldOut` cover a single waitlist, on which nobody waits twice.
-        let may_repeat = !matches!(self.mailing.content, Content::Entered | Content::SoldOut);
+        let content = &self.mailing.content;
+        let is_confirmation = matches!(content, Content::Entered | Content::Joined);
+        // These cover a single waitlist, draw or list of reminders, on which nobody is twice.
+        let may_repeat = !is_confirmation
+            && !matches!(
+                content,
+                Content::SoldOut | Content::NotDrawn { .. } | Content::Plan { .. }
+            );
         let has_it = may_repeat
             && draft.get::<Recipient>((mailing, user)).is_some_and(|told| told.since == since);
         if has_it || !has_account(draft, user) {
             return true;
         }
         let Some(mails) = self.mails.checked_sub(1) else { return false };
-        // A buyer can leave a draw and enter it again any number of times.
-        if self.mailing.content == Content::Entered && !cap::admit(draft, user, Cap::Counted) {
+        // A buyer can leave a draw or a waitlist, and enter it again, any number of times.
+        if is_confirmation && !cap::admit(draft, user, Cap::Counted) {
             return true;
         }
         if may_repeat {

@@ -23,7 +23,7 @@ use crate::product::row::Product;
 use crate::restore::hold as restore;
 use crate::rule::{Rule, Touch};
 use crate::sale::lookup::product_of;
-use crate::sale::row::{Disclosure, Sale};
+use crate::sale::row::{Disclosure, Sale, ships_from};
 use crate::sale::rules::require_not_over;
 use crate::seeded::orders::announce;
 use crate::seeded::values as seeded;
@@ -177,7 +177,7 @@ pub(super) fn terms_of(draft: &mut Draft<'_>, product: &Product, sale: Option<&S
     LineExtra {
         no_shipping: product.no_shipping,
         is_final_sale: product.extra.is_final_sale,
-        ships_from: product.extra.ships_from,
+        ships_from: ships_from(product, sale),
         sku: product.extra.sku.clone(),
         tax_basis_points: product.extra.tax_basis_points.or_else(of_shop).unwrap_or(0),
         options: product.extra.options.clone(),
@@ -230,7 +230,7 @@ pub(crate) fn target(
             (product_of(draft, &sale), Some(sale), Kind::Sale)
         }
     };
-    if product.extra.is_draft {
+    if product.extra.is_draft || sale.as_ref().is_some_and(|it| it.extra.is_draft) {
         return Err(Refusal::NotFound(kind));
     }
     if product.is_parent() {

@@ -9,6 +9,7 @@ use crate::journal::event::OrderEvent;
 use crate::kernel::feature::Feature;
 use crate::payment::review;
 use crate::product::row::Product;
+use crate::sale::lookup::current_ships_from;
 use crate::seeded::orders as seeded;
 use crate::stock::row::PoolId;
 
@@ -48,15 +49,15 @@ pub(crate) fn retry_refunds(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }
 
-/// Updates the order's line from `pool` to its product's first shipping day, unless its units
-/// have left. Returns whether the day changed.
+/// Updates the order's line from `pool` to the first shipping day of its sale or product, unless its
+/// units have left. Returns whether the day changed.
 pub(crate) fn follow_ships_from(draft: &mut Draft<'_>, order: &Order, pool: PoolId) -> bool {
     let waits = |line: &Line| line.pool == pool && order.is_outstanding(line);
     let is_open =
         order.is_unshipped() || (draft.has(Feature::LinesApart) && order.lines.iter().any(waits));
     let mut order = if is_open { order.clone() } else { return false };
     let Some(line) = order.lines.iter_mut().find(|line| line.pool == pool) else { return false };
-    let day = draft.get::<Product>(line.product).and_then(|product| product.extra.ships_from);
+    let day = current_ships_from(draft, pool);
     if line.extra.ships_from == day {
         return false;
     }

@@ -173,7 +173,7 @@ pub(crate) fn place_again(
         } else if draft.has(Feature::Mailings) {
             // The shipping day may have changed since the order ended.
             (line.extra.ships_from, line.extra.ordered_ships_from) =
-                (offer.0.extra.ships_from, None);
+                (crate::sale::ships_from(&offer.0, offer.1.as_deref()), None);
             line.extra.is_from_exchange = false;
         }
     }

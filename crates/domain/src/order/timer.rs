@@ -13,8 +13,9 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::payment::link::Ending;
 use crate::payment::{closing, hold};
-use crate::product::row::Product;
+use crate::sale::lookup::current_ships_from;
 use crate::seeded::orders as seeded;
+use crate::stock::row::PoolId;
 use crate::stock::row::Reason;
 
 /// How long the shipping timer is put off, each time it finds that the order waits for staff.
@@ -80,14 +81,20 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
 }
 
 /// Returns when the shipping timer should run again, if the order must not ship yet: it waits for
-/// staff, or it is a pre-order whose products' current shipping day has not come. Returns `None` if
+/// staff, or it is a pre-order whose current shipping day has not come. Returns `None` if
 /// the order may ship now.
 fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis> {
     let now = draft.now();
     let review = order.waits_for_staff().then(|| now.plus(REVIEW_WAIT_MS));
     let has_lines_apart = draft.has(Feature::LinesApart);
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
-    let products = parcel.filter_map(|line| draft.get::<Product>(line.product));
-    let ships_from = products.filter_map(|product| product.extra.ships_from).max();
+    let keeps_own = draft.has(Feature::NextDrop);
+    let days = parcel.filter_map(|line| {
+        // A line that was exchanged into general stock has left the sale that gave it its day.
+        let has_left = line.extra.is_from_exchange && matches!(line.pool, PoolId::Product(_));
+        current_ships_from(draft, line.pool)
+            .max(line.extra.ships_from.filter(|_| has_left && keeps_own))
+    });
+    let ships_from = days.max();
     review.or_else(|| ships_from.map(Date::start).filter(|start| now < *start))
 }

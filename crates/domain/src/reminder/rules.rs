@@ -35,7 +35,9 @@ impl Rule for ReminderBook {
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (customer, sale) = (user(actor)?, whole_sale(draft, self.sale)?);
-        let product = draft.get::<Product>(sale.product).filter(|it| !it.extra.is_draft);
+        let product = draft
+            .get::<Product>(sale.product)
+            .filter(|it| !it.extra.is_draft && !sale.extra.is_draft);
         let product = product.ok_or(Refusal::NotFound(Kind::Sale))?;
         require_not_over(&sale, draft.now())?;
         if product.discontinued {

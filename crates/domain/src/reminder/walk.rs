@@ -17,6 +17,7 @@ use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::row::{REVISIONS, Row as _};
 use crate::kernel::value::{Millis, Revision};
 use crate::kernel::version::Level;
+use crate::mailing::row::{Content, Mailing};
 use crate::mailing::walk::{count_queued, room};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -55,7 +56,9 @@ impl ReminderList {
     pub fn task(&self, view: &dyn RowSource, now: Millis) -> Option<Task> {
         let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
         if sale.is_over(now) || self.mail_until <= now {
-            return Some(Task::Delete);
+            // The notice that the sale will never open still needs the reminders to find its recipients.
+            let notice = view.get::<Mailing>(Content::plan_id(sale.id)).filter(|_| !sale.opened);
+            return notice.is_none_or(|it| !it.is_sending()).then_some(Task::Delete);
         }
         let product = view.get::<Product>(sale.product)?;
         let is_offered = !product.extra.is_draft && !product.discontinued;

@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::admission::{Admission, AdmissionChanges};
 use super::row::Disclosure;
+use crate::kernel::date::Date;
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::value::{Millis, Money};
 use crate::kernel::version::Versioned;
@@ -42,6 +44,24 @@ pub struct SaleCreate {
     pub variants: Vec<(ProductId, u64)>,
     /// How it admits buyers.
     pub admission: Admission,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: SaleCreateExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a [`SaleCreate`].
+    pub struct SaleCreateExtra {
+        /// The first day of shipping for its orders, in place of the product's.
+        #[since(NextDrop)]
+        pub ships_from: Option<Date>,
+        /// Whether only staff see the sale until it is published.
+        #[since(NextDrop)]
+        pub is_draft: bool,
+        /// Whether the units that the available stock lacks are added as new ones.
+        #[since(NextDrop)]
+        pub restocks: bool,
+    }
 }
 
 /// `PATCH /v1/admin/sales/{id}`; `None` leaves a field as it is.
@@ -69,6 +89,21 @@ pub struct SaleUpdate {
     pub waitlist: Option<bool>,
     /// How it admits buyers. From level 2 on.
     pub admission: AdmissionChanges,
+    /// Its optional fields.
+    #[serde(skip)]
+    pub extra: SaleUpdateExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a [`SaleUpdate`].
+    pub struct SaleUpdateExtra {
+        /// New first day of shipping; `Some(None)` uses the product's. A closed sale takes it too.
+        #[since(NextDrop)]
+        pub ships_from: Option<Option<Date>>,
+        /// `Some(false)` publishes a draft. A published sale cannot become a draft again.
+        #[since(NextDrop)]
+        pub is_draft: Option<bool>,
+    }
 }
 
 /// Where a sale's units come from or go to.

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use super::command::{SaleCallOff, SaleVariantAdd};
 use super::row::{Sale, SalesByProduct};
 use super::rules::{
-    done, end_whole, load_whole, publish, require_currency, require_not_over, stock,
-    store_and_publish,
+    done, end_whole, load_whole, publish, require_currency, require_not_over, store_and_publish,
 };
-use super::variant;
+use super::{supply, variant};
 use crate::draft::Draft;
 use crate::field::{self, Errors};
 use crate::journal::event::SaleEvent;
@@ -109,7 +108,7 @@ impl Rule for SaleVariantAdd {
         let mut own = variant::new(SaleId::new(draft.new_id()), &sale, &product, price);
         own.extra.follows_product &= self.price.is_none();
         sale.extra.variants.push(own.id);
-        stock(draft, &own, self.units);
+        supply::stock(draft, &mut own, self.units);
         store_and_publish(draft, own, SaleEvent::Created);
         let sale = store_and_publish(draft, sale, SaleEvent::Updated);
         Ok(done(draft, &sale))

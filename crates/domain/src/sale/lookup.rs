@@ -1,12 +1,23 @@
-//! Finds the product of a sale.
+//! Finds the product of a sale, and the terms that depend on both.
 
 use std::sync::Arc;
 
-use super::row::Sale;
+use super::row::{Sale, ships_from};
 use crate::draft::Draft;
+use crate::kernel::date::Date;
 use crate::product::row::Product;
+use crate::stock::row::PoolId;
 
 /// Returns the sale's product. Panics if it is missing, since products are never deleted.
 pub(crate) fn product_of(draft: &mut Draft<'_>, sale: &Sale) -> Arc<Product> {
     draft.get::<Product>(sale.product).expect("a sale is created on a product, and products stay")
+}
+
+/// Returns the first day of shipping that the orders from a pool should now have, if they are pre-orders.
+pub(crate) fn current_ships_from(draft: &mut Draft<'_>, pool: PoolId) -> Option<Date> {
+    let (product, sale) = match pool {
+        PoolId::Product(id) => (id, None),
+        PoolId::Sale(id) => draft.get::<Sale>(id).map(|sale| (sale.product, Some(sale)))?,
+    };
+    ships_from(&*draft.get::<Product>(product)?, sale.as_deref())
 }

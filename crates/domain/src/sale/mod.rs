@@ -1,12 +1,14 @@
 //! Sales: a limited offer on one product, with its own units, window and limit.
 
 pub mod admission;
+pub mod advice;
 pub mod command;
 pub(crate) mod corrections;
 pub(crate) mod lookup;
 pub mod row;
 pub(crate) mod rules;
+pub(crate) mod supply;
 pub mod variant;
 
 pub use admission::{Admission, AdmissionChanges};
-pub use row::{Disclosure, Phase, Sale, SaleExtra};
+pub use row::{Disclosure, Phase, Sale, SaleExtra, Warning, ships_from};

@@ -3,10 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::admission::Admission;
+use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
+use crate::product::row::Product;
 use crate::seeded::values as seeded;
 
 /// How much of a sale's stock the public sees.
@@ -91,7 +93,62 @@ optional_fields! {
         pub earlier_openings: Vec<Millis>,
         /// When staff called it off.
         pub called_off_at: Option<Millis>,
+        /// The first day of shipping for its orders, in place of the product's. This and the later
+        /// fields are from level 6 on.
+        pub ships_from: Option<Date>,
+        /// Whether only staff see it.
+        pub is_draft: bool,
+        /// For a draft: the units that it takes from general stock when it is published. They are on
+        /// public sale until then.
+        pub units_to_take: u64,
+        /// For a draft: the new units that were added for it. They are removed if it is never published.
+        pub units_added: u64,
+        /// The warnings about it when it was created. They are stored so that a replay of the request
+        /// has the same response.
+        pub first_warnings: Vec<Warning>,
     }
+}
+
+/// Something about a sale that its seller has probably not intended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Warning {
+    /// The winners of its draw have less than an hour to pay.
+    DrawPayTime,
+    /// Buyers are offered a bank transfer, but have less than a day to pay.
+    TransferTime,
+    /// Anybody can buy other units of its product from general stock.
+    GeneralStock,
+    /// Another public sale of its product offers units at the same time.
+    OtherSale,
+    /// One of its variants has no units.
+    VariantWithoutUnits,
+    /// It has no units at all.
+    NoUnits,
+    /// Its draw took place when it was created, so nobody could enter.
+    DrawWithoutEntries,
+    /// Its own first day of shipping was already past when it was created.
+    ShipsFromPast,
+}
+
+impl Warning {
+    /// Returns the code in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::DrawPayTime => "draw_pay_time",
+            Self::TransferTime => "transfer_time",
+            Self::GeneralStock => "general_stock",
+            Self::OtherSale => "other_sale",
+            Self::VariantWithoutUnits => "variant_without_units",
+            Self::NoUnits => "no_units",
+            Self::DrawWithoutEntries => "draw_without_entries",
+            Self::ShipsFromPast => "ships_from_past",
+        }
+    }
+}
+
+/// Returns the first day of shipping of a pre-order: that of its sale, or else that of its product.
+pub fn ships_from(product: &Product, sale: Option<&Sale>) -> Option<Date> {
+    sale.and_then(|it| it.extra.ships_from).or(product.extra.ships_from)
 }
 
 impl Sale {

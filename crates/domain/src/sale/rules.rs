@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::admission::{ADMIT_PER_SECOND, Admission, AdmissionChanges};
 use super::command::{
     Allotment, NEEDS_ALLOW_PAST, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
-    SaleUpdate,
+    SaleUpdate, SaleUpdateExtra,
 };
 use super::lookup::product_of;
 use super::row::{Sale, SaleExtra};
-use super::variant;
+use super::{advice, supply, variant};
 use crate::draft::Draft;
 use crate::draw::list as draw;
 use crate::draw::plan::{BEACON_BYTES_MAX, DrawPlan, Randomness};
@@ -17,6 +17,7 @@ use crate::draw::report::units;
 use crate::field::{self, Errors};
 use crate::journal::event::{Event, SaleEvent};
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::date::Date;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
 use crate::kernel::value::{
@@ -24,14 +25,12 @@ use crate::kernel::value::{
 };
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
-use crate::permission::Needs;
+use crate::permission::{self, Needs};
 use crate::person::limit as person;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
-use crate::stock::movements::{
-    Cause, open_pool, pool_of, require_units, return_leftover, shift, transfer,
-};
+use crate::stock::movements::{Cause, pool_of, require_units, return_leftover, shift, transfer};
 use crate::stock::row::{Bucket, PoolId, Reason};
 use crate::waitlist::queue;
 
@@ -57,6 +56,7 @@ impl SaleCreate {
             .units("/units", self.units)
             .price("/price", self.price)
             .instant("/opens_at", Some(self.opens_at))
+            .instant("/ships_from", self.extra.ships_from.map(Date::start))
             .require(is_window(self.opens_at, self.closes_at), "/closes_at", "out_of_range");
         let errors = check_holds(errors, Some(self.per_customer_limit), self.pay_within_ms);
         let Admission { per_second, draw, .. } = &self.admission;
@@ -86,7 +86,10 @@ impl Rule for SaleCreate {
         units.map(|(product, units)| Touch::Units(PoolId::Product(product), units)).collect()
     }
 
-    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
+        if self.extra.restocks && !permission::may(actor, Permission::StockAdjust) {
+            return Err(Refusal::PermissionDenied);
+        }
         create(draft, self)
     }
 }
@@ -98,7 +101,8 @@ impl SaleUpdate {
             .line("/title", self.title.as_deref(), TITLE_CHARS_MAX)
             .price("/price", self.price)
             .instant("/opens_at", self.opens_at)
-            .instant("/closes_at", self.closes_at.flatten());
+            .instant("/closes_at", self.closes_at.flatten())
+            .instant("/ships_from", self.extra.ships_from.flatten().map(Date::start));
         let errors = check_holds(errors, self.per_customer_limit, self.pay_within_ms.flatten());
         let draw = self.admission.draw.as_ref().and_then(Option::as_deref);
         let has_line = draw.is_none() || self.waitlist != Some(false);
@@ -110,8 +114,20 @@ impl SaleUpdate {
     /// Returns whether the update sets only the price, the one field that a variant's sale has of
     /// its own.
     fn has_only_price(&self) -> bool {
-        self.price.is_some()
-            && (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
+        self.price.is_some() && self.extra == SaleUpdateExtra::default() && self.keeps_other_terms()
+    }
+
+    /// Returns whether the update sets only the first day of shipping, which still matters for the orders
+    /// of a closed sale.
+    fn has_only_ships_from(&self) -> bool {
+        self.extra.ships_from.is_some()
+            && (self.price, self.extra.is_draft) == (None, None)
+            && self.keeps_other_terms()
+    }
+
+    /// Returns whether the update sets nothing besides the price and its optional fields.
+    fn keeps_other_terms(&self) -> bool {
+        (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
             && (self.per_customer_limit, self.pay_within_ms) == (None, None)
             && (self.disclosure, self.waitlist) == (None, None)
             && self.admission == AdmissionChanges::default()
@@ -233,9 +249,9 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
         return Err(Refusal::ProductDiscontinued { product: product.id });
     }
     let variants = variant::named(draft, command, &product, &errors)?;
-    require_units(&pool_of(draft, PoolId::Product(product.id)), Bucket::Available, command.units)?;
+    supply::require(draft, product.id, command.units, &command.extra)?;
     let ids: Vec<_> = variants.iter().map(|_| SaleId::new(draft.new_id())).collect();
-    let sale = Sale {
+    let mut sale = Sale {
         id: command.id,
         product: command.product,
         title: command.title.clone(),
@@ -255,27 +271,24 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
             variants: ids,
             admission: command.admission.clone(),
             follows_product: command.price.is_none() && draft.has(Feature::SaleCorrections),
+            ships_from: command.extra.ships_from,
+            is_draft: command.extra.is_draft,
             ..SaleExtra::default()
         },
     };
     for (id, (product, units)) in sale.extra.variants.iter().zip(variants) {
-        let own = variant::new(*id, &sale, &product, command.price);
-        stock(draft, &own, units);
+        let mut own = variant::new(*id, &sale, &product, command.price);
+        supply::stock(draft, &mut own, units);
         store_and_publish(draft, own, SaleEvent::Created);
     }
-    stock(draft, &sale, command.units);
-    let sale = store_and_publish(draft, sale, SaleEvent::Created);
-    Ok(done(draft, &sale))
-}
-
-/// Creates the stock pool of a new sale, and moves `units` into it from its product's general
-/// stock.
-pub(super) fn stock(draft: &mut Draft<'_>, sale: &Sale, units: u64) {
-    let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
-    open_pool(draft, allotted);
-    if units > 0 {
-        transfer(draft, (general, allotted), Reason::Allot, units, Cause::default());
+    supply::stock(draft, &mut sale, command.units);
+    let mut sale = store_and_publish(draft, sale, SaleEvent::Created);
+    if draft.has(Feature::NextDrop) {
+        let mut warned = Arc::unwrap_or_clone(sale);
+        warned.extra.first_warnings = advice::warnings(&draft.after(), &warned);
+        sale = draft.put_unstamped(warned);
     }
+    Ok(done(draft, &sale))
 }
 
 /// Changes a sale. Once it is open, its opening is fixed, and so is its price unless it is paused.
@@ -288,7 +301,14 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
         variant::require_whole(&sale)?;
     }
     field::version(sale.row, Some(command.if_version))?;
+    sale.extra.ships_from = command.extra.ships_from.unwrap_or(sale.extra.ships_from);
+    if sale.closed && command.has_only_ships_from() {
+        return Ok(store_closed(draft, sale));
+    }
     require_not_over(&sale, draft.now())?;
+    let is_draft = command.extra.is_draft.unwrap_or(sale.extra.is_draft);
+    field::require(sale.extra.is_draft || !is_draft, "/draft", "already_published")?;
+    sale.extra.is_draft = is_draft;
     let fixed = command.opens_at.is_some()
         || (command.price.is_some() && !(corrects && sale.paused))
         || (command.pay_within_ms.is_some() && !corrects);
@@ -433,6 +453,7 @@ fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
     sale.due_at = (!is_line_empty || !is_forgotten).then_some(draft.now());
     let sale = (*draft.put(sale)).clone();
     if !was_closed {
+        supply::discard(draft, &sale);
         return_leftover(draft, &sale, None);
         publish(draft, &sale, SaleEvent::Closed);
     }
@@ -441,11 +462,33 @@ fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
 
 /// Stores a sale that staff changed, copies its inherited fields to its variants' sales, and
 /// publishes the event `what` for each. `price`, if given, replaces every variant's price.
-fn store_whole(draft: &mut Draft<'_>, sale: Sale, price: Option<Money>, what: SaleEvent) -> Done {
+fn store_whole(
+    draft: &mut Draft<'_>,
+    mut sale: Sale,
+    price: Option<Money>,
+    what: SaleEvent,
+) -> Done {
     for own in variant::rows(draft, &sale) {
-        store_and_publish(draft, variant::inheriting(&own, &sale, price), what);
+        let mut own = variant::inheriting(&own, &sale, price);
+        supply::take_rest(draft, &mut own);
+        store_and_publish(draft, own, what);
     }
+    supply::take_rest(draft, &mut sale);
     let sale = store_and_publish(draft, sale, what);
+    done(draft, &sale)
+}
+
+/// Stores a closed sale with a new first day of shipping, and copies that day to its variants' sales. They
+/// keep their timers, which may still be ending their waitlists.
+fn store_closed(draft: &mut Draft<'_>, sale: Sale) -> Done {
+    for own in variant::rows(draft, &sale) {
+        let mut own = Arc::unwrap_or_clone(own);
+        own.extra.ships_from = sale.extra.ships_from;
+        let own = draft.put(own);
+        publish(draft, &own, SaleEvent::Updated);
+    }
+    let sale = draft.put(sale);
+    publish(draft, &sale, SaleEvent::Updated);
     done(draft, &sale)
 }
 

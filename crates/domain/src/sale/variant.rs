@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::command::SaleCreate;
 use super::lookup::product_of;
 use super::row::{Sale, SaleExtra};
+use super::supply;
 use crate::draft::Draft;
 use crate::field::{self, Errors};
 use crate::kernel::id::SaleId;
@@ -17,8 +18,8 @@ use crate::kernel::value::{Money, VARIANTS_MAX};
 use crate::outcome::Refusal;
 use crate::product::row::Product;
 use crate::product::variant::Variant;
-use crate::stock::movements::{pool_of, require_units};
-use crate::stock::row::{Bucket, Pool, PoolId};
+use crate::stock::movements::pool_of;
+use crate::stock::row::{Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
 /// Returns the variants of the sale `parent`, each with its price and stock in that sale. Empty if
@@ -92,7 +93,7 @@ pub(super) fn named(
         if product.discontinued {
             return Err(Refusal::ProductDiscontinued { product: *id });
         }
-        require_units(&pool_of(draft, PoolId::Product(*id)), Bucket::Available, *units)?;
+        supply::require(draft, *id, *units, &command.extra)?;
         variants.push((product, *units));
     }
     Ok(variants)
@@ -101,7 +102,12 @@ pub(super) fn named(
 /// Builds the child sale of `parent` for the variant `product`. `price` defaults to the variant's
 /// own price.
 pub(super) fn new(id: SaleId, parent: &Sale, product: &Product, price: Option<Money>) -> Sale {
-    let extra = SaleExtra { parent: Some(parent.id), variants: Vec::new(), ..parent.extra.clone() };
+    let extra = SaleExtra {
+        parent: Some(parent.id),
+        variants: Vec::new(),
+        first_warnings: Vec::new(),
+        ..parent.extra.clone()
+    };
     Sale { id, product: product.id, price: price.unwrap_or(product.price), extra, ..parent.clone() }
 }
 
@@ -118,6 +124,9 @@ pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sal
             variants: Vec::new(),
             parent: own.extra.parent,
             follows_product: own.extra.follows_product && price.is_none(),
+            units_to_take: own.extra.units_to_take,
+            units_added: own.extra.units_added,
+            first_warnings: Vec::new(),
             ..parent.extra.clone()
         },
         ..parent.clone()

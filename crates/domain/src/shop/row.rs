@@ -87,6 +87,9 @@ optional_fields! {
         /// Whether new addresses, orders and waitlist entries need a phone number.
         #[since(RequiredPhone)]
         pub phone_required: bool,
+        /// Where and when buyers get the items that are not shipped.
+        #[since(PickUp)]
+        pub pickup_instructions: Option<String>,
     }
 }
 

@@ -101,6 +101,7 @@ impl Profile {
                 TEXT_CHARS_MAX,
                 true,
             )
+            .text("/pickup_instructions", self.pickup_instructions.as_deref(), TEXT_CHARS_MAX, true)
             .text("/pages/terms", pages.terms.as_deref(), PAGE_CHARS_MAX, true)
             .text("/pages/privacy", pages.privacy.as_deref(), PAGE_CHARS_MAX, true)
             .text("/pages/returns", pages.returns.as_deref(), PAGE_CHARS_MAX, true);

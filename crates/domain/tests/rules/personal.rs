@@ -82,6 +82,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("shop", "color_scheme", "public"),
     ("shop", "corners", "public"),
     ("shop", "delivery_time", "public"),
+    ("shop", "pickup_instructions", "public"),
     ("shop", "email", "the seller's, and public"),
     ("shop", "footer_links", "public"),
     ("shop", "header_links", "public"),

@@ -286,6 +286,7 @@ pub(crate) fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {
         disclosure: None,
         waitlist: None,
         admission: AdmissionChanges::default(),
+        extra: SaleUpdateExtra::default(),
     }
 }
 

@@ -23,3 +23,4 @@ unfinished-go-on = Zur Bestellung
 unfinished-repeated = Sie haben diesen Artikel schon reserviert
 unfinished-repeated-hint = Ihre Bestellung ist noch offen. Es wurde nichts zusätzlich reserviert.
 unfinished-without-script = Schon reserviert? Zu Ihren Bestellungen.
+successor-also = Auch in einem weiteren Drop

@@ -29,6 +29,11 @@ reminder-mail-new-time = Der Termin hat sich seit unserer letzten E-Mail geände
 reminder-mail-paused = Der Verkauf ist gerade pausiert und kann sich deshalb verzögern.
 reminder-mail-code = Halten Sie Ihren Zugangscode bereit.
 reminder-mail-item = Ihre Erinnerung gilt für:
+reminder-plan-subject = Der Plan für { $name } hat sich geändert
+reminder-plan-opening = Der Verkaufsstart hat sich geändert.
+reminder-plan-price = Der Preis hat sich geändert.
+reminder-plan-opens = { $name } startet am { $time }. Ihre Erinnerung bleibt bestehen.
+reminder-plan-withdrawn = { $name } wird derzeit nicht angeboten. Ihre Erinnerung bleibt bestehen, falls sich das ändert.
 reminder-mail-why = Sie erhalten diese E-Mail, weil Sie bei { $shop } um eine Erinnerung gebeten haben.
 
 calendar-draw-summary = Teilnahmeschluss für { $title } bei { $shop }

@@ -363,7 +363,7 @@ order-transfer-expired = Falls Sie schon überwiesen haben, zahlen Sie nicht ern
 order-unchanged = Es wurde nichts geändert: Das ist bei dieser Bestellung nicht mehr möglich.
 order-units-refunded = { $count } nicht mehr Teil der Bestellung
 order-withdraw-return = Artikel doch behalten
-order-won = Geschafft!
+order-won = Ihre Auswahl liegt bereit.
 
 progress-reserved = Reserviert
 progress-address = Adresse

@@ -66,7 +66,6 @@ console-call-off-orders = Orders whose units of this sale will be canceled, and 
 console-call-off-line = Places in line that will end: { $count }.
 console-call-off-left = This sale is called off. Orders left to undo: { $orders }. Places left to end: { $entries }.
 console-call-off-mail = Each of these people gets one mail with your reason.
-console-call-off-units = The units go back to the product. Unless that is sold only in sales, they can be bought at once.
 console-call-off-shipped = Orders that were shipped or handed over, and are not refunded: { $count }.
 
 console-chart-leader = { $node } leads

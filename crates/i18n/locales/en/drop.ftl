@@ -1,8 +1,6 @@
 drop-colour-pictures = Pictures per colour
 drop-colour-twice = This colour is already in the grid.
 drop-colour-without-units = Enter units for this colour, or remove it.
-drop-draft-hides-product = Saving a draft hides the whole product from buyers until you publish it. Until then, links to it and to its earlier drops do not work.
-drop-draft-impossible = This drop cannot be a draft: that would also hide the product’s other sales and its waitlist.
 drop-existing-product = Use a product that you already have
 drop-grid-hint = Put sizes down the side, colours along the top, and units in the cells. You can leave out either sizes or colours. An empty cell is a combination that does not exist. All units go into the sale.
 drop-option-colour = Colour
@@ -15,7 +13,6 @@ drop-preview-notice = This is the preview of a draft. Only staff can see it, and
 drop-preview-publish = Publish
 drop-no-stock = This product has no available units. A sale takes its units from the stock.
 drop-add-stock = Add stock first
-drop-product-without-units = This product has no units yet. Enter its sizes or colours here. If it has neither, restock it first.
 drop-publish = Publish the drop
 drop-save-draft = Save as a draft
 drop-too-many-variants = A product can have at most { $count } variants. Leave some cells empty.
@@ -24,3 +21,32 @@ drop-up-to = up to { $left }
 drop-use-product = Continue
 word-colour = Colour
 word-colour_option = What the columns are called
+# By the code of a warning about a sale. The API sends the English text.
+
+word-sale-warning-draw_pay_time = The winners have less than an hour to read their mail and pay. Give them 12 hours or more.
+word-sale-warning-transfer_time = Buyers are offered a bank transfer, but have less than a day to pay, so their orders would expire first. Give them 5 days.
+word-sale-warning-general_stock = Anybody can buy the product’s other units at any time, without this sale’s limit. To prevent that, sell the product only in sales.
+word-sale-warning-other_sale = Another sale of this product has units left, which anybody can buy beside this one. Close it if it should be over.
+word-sale-warning-variant_without_units = A size or colour of this sale has no units. Buyers see it as sold out until you restock it.
+word-sale-warning-no_units = The sale has no units, so nobody can buy. Restock it.
+word-sale-warning-draw_without_entries = The sale opened when it was created, so nobody could enter its draw. It is first come, first served.
+word-sale-warning-ships_from_past = The first day of shipping is in the past, so its orders can ship at once. Check the year.
+# The next drop.
+
+drop-copied = The terms are those of the last drop, “{ $title }”. Its dates and access codes are not copied.
+drop-in-stock = { $left } in stock
+drop-new-units = Enter how many units this drop has. Those in stock are used first, and the rest are added as new units.
+drop-units-elsewhere = This sale still holds units ({ $count }). To sell the same ones in the new drop, close it first.
+drop-product-ships-from = Without a date of its own, this drop ships from the product’s date, { $date }.
+drop-sale-draft = This sale is a draft. Buyers do not see it, and its product stays as it is.
+drop-units-to-take = Until you publish it, units from the product’s stock ({ $count }) stay on sale there. The sale then takes those that are left.
+drop-sell-only-in-sales = Sell the product only in sales
+console-call-off-units-for-sale = The units that are not shipped go back to the product’s stock. Anybody can buy them there at once, without a limit per customer.
+console-call-off-units-kept = The units that are not shipped go back to the product’s stock. Nobody can buy them until you put them into another sale.
+console-give-time-to-pay = Give buyers { $time } to pay…
+console-sale-closed-note = The sale is closed. Only the first day of shipping for its orders can still change.
+console-notice-reminders = Those who have booked a reminder ({ $number }) are mailed the change, unless they have had three such mails.
+console-import-unread-values = This column is not read. Its values: { $values }
+word-pay_unit-days = Days
+word-to_hand_over = Orders to hand over
+console-call-off-units-of-draft = The new units of this draft are removed, and the others go back to the product’s stock.

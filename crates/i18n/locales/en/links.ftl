@@ -30,3 +30,4 @@ unfinished-go-on = Go to your order
 unfinished-repeated = You already have an order for this
 unfinished-repeated-hint = It is not paid yet. Nothing more was ordered.
 unfinished-without-script = Did you get one? See your orders.
+successor-also = Also in another drop

@@ -43,7 +43,6 @@ word-reinstate = Place the order again
 word-arrived_at = Arrived
 word-period_ends_at = End of the period
 word-withdrawn_at = Statement
-word-sender = Sender
 word-changed_meanwhile = Changed in the meantime
 word-value_now = Now
 word-daily_mail = Daily mail to admins

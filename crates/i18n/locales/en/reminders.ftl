@@ -33,6 +33,11 @@ reminder-mail-new-time = The time has changed since our last mail.
 reminder-mail-paused = The sale is paused at the moment, so there may be a delay.
 reminder-mail-code = You will need your access code.
 reminder-mail-item = Your reminder is for:
+reminder-plan-subject = The plan for { $name } has changed
+reminder-plan-opening = The opening has changed.
+reminder-plan-price = The price has changed.
+reminder-plan-opens = { $name } opens on { $time }. Your reminder stays set.
+reminder-plan-withdrawn = { $name } is not on offer at present. Your reminder stays set in case that changes.
 reminder-mail-why = You are getting this mail because you asked { $shop } for a reminder.
 
 ## A draw on cards and in the calendar

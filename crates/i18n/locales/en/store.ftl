@@ -311,7 +311,7 @@ order-tracking-number = Tracking number: { $number }
 order-unchanged = Nothing was changed: this is no longer possible for this order.
 order-units-refunded = { $count } no longer part of the order
 order-withdraw-return = Withdraw the return
-order-won = You got it.
+order-won = Reserved for you.
 
 ready-address-saved = Your address is saved
 ready-calendar = Add to calendar

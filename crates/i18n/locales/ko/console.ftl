@@ -66,7 +66,6 @@ console-call-off-orders = 이 판매의 수량이 취소 및 환불될 주문: {
 console-call-off-line = 종료될 대기: { $count }건.
 console-call-off-left = 취소된 판매입니다. 처리할 주문: { $orders }건, 종료할 대기: { $entries }건.
 console-call-off-mail = 해당 고객에게 사유가 담긴 메일이 한 통씩 발송됩니다.
-console-call-off-units = 수량은 상품 재고로 돌아갑니다. 판매 전용 상품이 아니면 바로 구매할 수 있게 됩니다.
 console-call-off-shipped = 이미 발송 또는 전달되어 환불되지 않은 주문: { $count }건.
 
 console-chart-leader = 리더 { $node }
@@ -379,7 +378,7 @@ console-totals-failed-refunds = 환불에 실패한 주문: { $count }건.
 console-message-stop = 발송 중지
 console-message-stopped = 중지되었습니다. 이미 발송된 메일: { $count }통.
 console-message-to-called-off = 판매 취소로 주문이 취소된 구매자 ({ $count }명)
-console-pre-orders-apart = 아직 발송일이 되지 않은 예약 주문은 별도 목록에 있습니다.
+console-pre-orders-apart = 아직 발송일이 되지 않은 프리오더 주문은 별도 목록에 있습니다.
 console-export-door-list = 입장 명단
 console-export-transactions-note = 결제와 환불마다 날짜와 세액이 포함된 한 행입니다.
 console-receive-part = 일부 또는 손상된 반품 수령

@@ -30,3 +30,4 @@ unfinished-go-on = 주문 이어서 하기
 unfinished-repeated = 이 상품은 이미 주문 중입니다
 unfinished-repeated-hint = 아직 결제하지 않은 주문이 있습니다. 추가로 주문되지 않았습니다.
 unfinished-without-script = 이미 주문하셨나요? 내 주문을 확인하세요.
+successor-also = 다른 드롭

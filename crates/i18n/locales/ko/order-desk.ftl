@@ -40,7 +40,6 @@ word-reinstate = 주문 다시 접수
 word-arrived_at = 도착
 word-period_ends_at = 철회 기한
 word-withdrawn_at = 철회 접수
-word-sender = 보내는 곳
 word-changed_meanwhile = 그사이 바뀐 항목
 word-value_now = 현재 값
 word-daily_mail = 관리자에게 일일 메일 발송

@@ -29,6 +29,11 @@ reminder-mail-new-time = 지난 메일을 보내 드린 뒤에 시간이 변경�
 reminder-mail-paused = 지금은 판매가 일시 중지되어 있어 늦어질 수 있습니다.
 reminder-mail-code = 입장 코드가 필요합니다.
 reminder-mail-item = 알림을 신청한 상품:
+reminder-plan-subject = { $name } 판매 계획이 변경되었습니다
+reminder-plan-opening = 판매 시작 일정 또는 방식이 변경되었습니다.
+reminder-plan-price = 가격이 변경되었습니다.
+reminder-plan-opens = { $name } 판매는 { $time }에 시작됩니다. 알림 신청은 그대로 유지됩니다.
+reminder-plan-withdrawn = { $name } 상품은 현재 판매하지 않습니다. 판매가 재개될 경우를 위해 알림 신청은 유지됩니다.
 reminder-mail-why = { $shop }에 알림을 신청하셔서 보내 드리는 메일입니다.
 
 calendar-draw-summary = { $shop } { $title } 응모 마감

@@ -339,11 +339,11 @@ stock-in-stock = 재고 있음
 stock-left = { $count }개 남음
 sale-called-off = 판매가 취소되었습니다
 
-terms-available-from = 예약 판매: { $date }부터 제공
+terms-available-from = 프리오더: { $date }부터 제공
 terms-not-returnable = 반품 불가
 terms-not-cancelable = 결제 후 취소 불가
 terms-returnable = 반품 가능
-terms-ships-from = 예약 판매: { $date }부터 발송
+terms-ships-from = 프리오더: { $date }부터 발송
 terms-cancel-until = { $time }까지 취소 가능
 
 waitlist-hint = 신청해도 구매 의무는 없습니다. 재고가 생기면 먼저 신청한 순서대로 예약됩니다.
@@ -377,7 +377,7 @@ order-transfer-ended = 이미 입금하셨다면 입금이 확인되는 대로 �
 order-transfer-expired = 이미 입금하셨다면 다시 입금하지 마세요. 입금이 확인되면 주문을 복구하거나 환불해 드립니다.
 order-refund-by-transfer = 계좌이체로 결제하셨으므로 같은 방법으로 환불됩니다. 환불 계좌를 여쭤볼 수 있습니다.
 order-earlier-label = 변경 전에 이미 발송 준비가 되었을 수 있습니다. 처음 주문대로 배송되면 문의해 주세요.
-terms-all-waits = 모든 상품이 한 번에 배송되므로 예약 상품과 함께 { $date }부터 발송됩니다. 다른 상품을 먼저 받으려면 따로 주문해 주세요.
+terms-all-waits = 모든 상품이 한 번에 배송되므로 프리오더 상품과 함께 { $date }부터 발송됩니다. 다른 상품을 먼저 받으려면 따로 주문해 주세요.
 receipt-amount-paid = 입금액
 erasure-gives-up = 주문 페이지와 영수증, 아직 사용하지 않은 티켓, 이후의 변경이나 환불 안내 메일도 더 이상 이용할 수 없습니다. 필요한 내용은 미리 저장해 주세요.
 erasure-tickets = 티켓처럼 배송이 없는 주문은 판매 종료 후 반품 기간이 지나면 완료된 것으로 봅니다.

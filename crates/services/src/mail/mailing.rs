@@ -15,7 +15,7 @@ use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_lat
 use firstcome_domain::order::{LineExtra, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, RefundStatus};
 use firstcome_domain::product::Product;
-use firstcome_domain::sale::{Disclosure, Sale};
+use firstcome_domain::sale::{Disclosure, Sale, ships_from};
 use firstcome_domain::shop::ShippingRule;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::{CountryCode, Money};
@@ -42,7 +42,7 @@ pub(super) enum Topic {
 }
 
 /// A subject and a body.
-type Written = (String, Vec<Block>);
+pub(super) type Written = (String, Vec<Block>);
 
 /// Writes to one person.
 pub(super) struct Writer<'a> {
@@ -54,10 +54,10 @@ pub(super) struct Writer<'a> {
 }
 
 /// What a person has ordered or waits for.
-struct Offer {
-    name: String,
-    product: Arc<Product>,
-    sale: Option<Arc<Sale>>,
+pub(super) struct Offer {
+    pub(super) name: String,
+    pub(super) product: Arc<Product>,
+    pub(super) sale: Option<Arc<Sale>>,
 }
 
 impl Writer<'_> {
@@ -72,6 +72,8 @@ impl Writer<'_> {
         let has_lot = |id| self.rows.get::<WaitlistEntry>(id).is_some_and(|it| it.lot.is_some());
         let (label, page) = match about {
             About::Order(id) => (text!(self.locale, "mailing-link-order"), Page::Order(id)),
+            // These mails have their own link, because their sale may have no page.
+            About::Reminder { .. } => return Some((subject, body)),
             About::Entry(id) => (
                 text!(self.locale, "mailing-link-place"),
                 if has_lot(id) { Page::Place(id) } else { Page::Places },
@@ -125,7 +127,7 @@ impl Writer<'_> {
                 say(
                     text!(l, "mailing-ships-from-subject", name = name),
                     news,
-                    kept.into_iter().collect(),
+                    self.rest_of_order(&offer, mail.about).into_iter().chain(kept).collect(),
                 )
             }
             Content::Offer if offer.product.is_offered_in(mail.pool) => say(
@@ -190,6 +192,9 @@ impl Writer<'_> {
                 text!(l, "mailing-delayed", name = name),
                 vec![kept.filter(|_| offer.sale.as_ref().is_some_and(|it| it.paused))?],
             ),
+            Content::NotDrawn { .. } => self.not_drawn(name, waiting?),
+            Content::Joined => self.joined(&offer, waiting?),
+            Content::Plan { details, .. } => self.new_plan(&offer, details),
             Content::Stopped { .. } | Content::RefundRetry | Content::CancelUntil => None,
             Content::Closed => say(
                 text!(l, "mailing-closed-subject", name = name),
@@ -285,7 +290,7 @@ impl Writer<'_> {
 
     /// Builds the mail block with the current purchase terms for a waiting list entry, such as
     /// price, shipping fee and time to pay.
-    fn terms(&self, offer: &Offer, entry: &WaitlistEntry) -> Block {
+    pub(super) fn terms(&self, offer: &Offer, entry: &WaitlistEntry) -> Block {
         let (l, product, sale) = (self.locale, &offer.product, offer.sale.as_deref());
         let price = sale.map_or(product.price, |sale| sale.price);
         let hold_ms = sale.and_then(|sale| sale.pay_within_ms);
@@ -401,11 +406,14 @@ impl Writer<'_> {
         [reason].into_iter().chain(orders.iter().map(fate)).chain(place).collect()
     }
 
-    fn ships_from(&self, offer: &Offer) -> Option<String> {
-        Some(self.locale.calendar_date(&rfc3339::format_date(offer.product.extra.ships_from?)))
+    pub(super) fn ships_from(&self, offer: &Offer) -> Option<String> {
+        Some(self.locale.calendar_date(&rfc3339::format_date(ships_from(
+            &offer.product,
+            offer.sale.as_deref(),
+        )?)))
     }
 
-    fn time(&self, at: Millis) -> String {
+    pub(super) fn time(&self, at: Millis) -> String {
         self.locale.date_time(at.get(), &self.shop.zone)
     }
 

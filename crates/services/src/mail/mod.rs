@@ -6,7 +6,7 @@
 //!
 //! - `worker`: the outbox; `options`, `sender`, `invalid`, `connection`: the settings, from the file or the rows
 //! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages;
-//!   `reminder`: the mail before an opening
+//!   `reminder`: the mail before an opening; `line_news`: places in line, and changes of plan
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
 //! - `test_mail`: the one mail that bypasses the outbox
 //! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
@@ -28,6 +28,7 @@ mod error;
 mod file;
 mod invalid;
 mod letter;
+mod line_news;
 mod mailing;
 mod options;
 mod order;

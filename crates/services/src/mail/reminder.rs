@@ -75,7 +75,7 @@ pub(super) fn write(
 /// Renders the picture, name and price of the chosen variant, or else of the whole sale. Returns
 /// `None` if that sale or its product does not exist. If the variants' prices differ, the lowest is
 /// shown as a "from" price.
-fn item(
+pub(super) fn item(
     rows: &ReadView,
     sale: &Sale,
     chosen: Option<SaleId>,

@@ -38,6 +38,23 @@ impl ReadView {
         builder.finish()
     }
 
+    /// Returns the id of the sale of a product that was created last, whether or not it is closed. Drafts do
+    /// not count.
+    pub fn last_sale_of(&self, product: ProductId) -> Option<SaleId> {
+        /// The most sales that are examined, of the open ones and of the closed ones.
+        const EXAMINED_MAX: usize = 50;
+        let newest = |closed: bool| {
+            let prefix = Key::of(&(product, closed));
+            let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+            let keys =
+                self.rows().keys::<SalesByProduct>(low, high, Direction::Descending, EXAMINED_MAX);
+            self.ok(keys)?
+                .into_iter()
+                .find(|key| self.get::<Sale>(key.3).is_some_and(|it| !it.extra.is_draft))
+        };
+        [false, true].into_iter().filter_map(newest).max_by_key(|key| key.2).map(|key| key.3)
+    }
+
     /// Sales of one product that are not closed, newest first.
     pub fn open_sales_of(&self, product: ProductId, limit: usize) -> Vec<Arc<Sale>> {
         let prefix = Key::of(&(product, false));

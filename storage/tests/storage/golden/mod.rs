@@ -146,7 +146,8 @@ fn every_outcome_and_every_fact_is_on_record() {
         ]
         .concat(),
     );
-    one_of_each(&[level3::contents(), level4::contents()].concat());
+    one_of_each(&[level3::contents(), level4::contents(), level6::contents()].concat());
+    one_of_each(&level6::warnings());
 }
 
 #[test]

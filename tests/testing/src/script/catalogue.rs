@@ -2,8 +2,9 @@
 
 use firstcome_domain::command::{
     Action, Adjustment, Allotment, FeatureLevelRaise, ProductChanges, ProductCreate,
-    ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
-    SaleUpdate, SettingsUpdate, StockAdjust, Tick, VariantCreate, VariantCreateExtra,
+    ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
+    SaleResume, SaleUpdate, SaleUpdateExtra, SettingsUpdate, StockAdjust, Tick, VariantCreate,
+    VariantCreateExtra,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::date::Date;
@@ -153,6 +154,7 @@ impl<S: Store> Script<S> {
             waitlist: flag(args, "waitlist")? == Some(true),
             allow_past: true,
             variants: Vec::new(),
+            extra: SaleCreateExtra::default(),
             admission: if flag(args, "draw")? == Some(true) {
                 fixture::local_draw()
             } else {
@@ -175,6 +177,7 @@ impl<S: Store> Script<S> {
             disclosure: None,
             waitlist: None,
             admission: AdmissionChanges::default(),
+            extra: SaleUpdateExtra::default(),
         }))
     }
 

@@ -186,10 +186,11 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
         row,
         ..
     } = *old;
-    let SaleExtra { follows_product, called_off_at, .. } = old.extra;
+    let SaleExtra { follows_product, called_off_at, ships_from, .. } = old.extra;
     let mut extra = SaleExtra {
         follows_product,
         called_off_at,
+        ships_from,
         earlier_openings: old.extra.earlier_openings.clone(),
         ..new.extra.clone()
     };

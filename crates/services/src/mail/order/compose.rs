@@ -270,8 +270,8 @@ fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Opt
     if let Some(address) = &facts.address {
         w.address(address);
     }
-    if let Some(time) = facts.agreed.delivery_time.as_ref().filter(|_| order.needs_shipping()) {
-        w.say_with("delivery-time", "time", time);
+    if order.needs_shipping() {
+        w.delivery_time(&facts.agreed);
     }
     w.legal_texts(&facts.agreed);
     w.link(link);
@@ -344,15 +344,14 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
         if parcel().any(|line| line.extra.ships_from != order.ships_from()) {
             w.say("order-all-waits");
         }
-        if let Some(time) = &facts.agreed.delivery_time {
-            w.say_with("delivery-time", "time", time);
-        }
+        w.delivery_time(&facts.agreed);
         w.say(if order.has_right_to_cancel(order.row.updated.now) {
             "mail-order-until-shipped"
         } else {
             "mail-order-until-shipped-binding"
         });
     }
+    w.pickup();
     let is_final = |line: &Line| line.extra.is_final_sale;
     if order.lines.iter().all(is_final) {
         w.say("mail-order-no-return");

@@ -118,6 +118,28 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// Adds the delivery time that the buyer agreed to, if there is one. For a pre-order, it counts from the
+    /// first day of shipping.
+    pub(super) fn delivery_time(&mut self, agreed: &Agreed) {
+        let Some(time) = agreed.delivery_time.as_deref() else { return };
+        // A pre-order's day says nothing once it has passed.
+        let day = self.order.ships_from().filter(|day| self.order.ticket.now < day.start());
+        let counted = day.map(|day| {
+            let date = self.locale.calendar_date(&rfc3339::format_date(day));
+            text!(self.locale, "delivery-ships-from-then", date = date, time = time)
+        });
+        self.say_with("delivery-time", "time", counted.as_deref().unwrap_or(time));
+    }
+
+    /// Adds where to pick up the items that are not shipped, if the order has any and the shop says where.
+    pub(super) fn pickup(&mut self) {
+        let has_any = self.order.lines_left().any(|line| line.extra.no_shipping);
+        if let Some(instructions) = self.shop.pickup_instructions.as_ref().filter(|_| has_any) {
+            self.say("order-pickup");
+            self.body.push(Block::Lines(instructions.clone()));
+        }
+    }
+
     /// Adds what was ordered, with its prices and terms, the shipping fee and the tax.
     pub(super) fn prices(&mut self) {
         let (order, locale) = (self.order, self.locale);

@@ -2,6 +2,10 @@
 
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::event::OrderEvent;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::mailing::row::{About, Content, Detail, MailingMail};
+use firstcome_domain::sale::{SaleExtra, Warning};
+use firstcome_domain::shop::{Profile, Shop};
 use firstcome_testing::samples::{level_6_actions, level_6_order_rows, level_6_rows};
 
 use super::*;
@@ -40,6 +44,33 @@ pub(crate) fn all() -> Values {
             &effect(Work::Mail(Mail::Notice { user: USER, notice })),
         );
     }
+    for (number, content) in contents().into_iter().enumerate() {
+        add(all, format!("level6.mailing.{number}"), &level3::mailing(content));
+    }
+    let about = About::Reminder { is_last: true };
+    let mail = MailingMail {
+        mailing: MESSAGE,
+        since: Revision::new(408),
+        pool: PoolId::Sale(SALE),
+        about,
+    };
+    add(
+        all,
+        "level6.mail.reminder",
+        &effect(Work::Mail(Mail::Notice { user: USER, notice: Notice::Mailing(mail) })),
+    );
+    let extra = SaleExtra {
+        ships_from: Some(Date::of(Millis::new(405 * 86_400_000))),
+        is_draft: true,
+        units_to_take: 406,
+        units_added: 409,
+        first_warnings: warnings(),
+        ..SaleExtra::default()
+    };
+    add(all, "level6.sale", &Sale { extra, ..sale() });
+    let profile =
+        Profile { pickup_instructions: Some("At the door.".into()), ..Profile::default() };
+    add(all, "level6.shop", &Shop { profile, ..Shop::default() });
     add_actions(all, "level6.", level_6_actions());
     values
 }
@@ -53,5 +84,26 @@ pub(crate) fn order_notices() -> Vec<OrderNotice> {
         OrderNotice::CancellationRequested,
         OrderNotice::CancellationRejected,
         OrderNotice::AuthorizationFailed,
+    ]
+}
+
+pub(crate) fn contents() -> Vec<Content> {
+    vec![
+        Content::NotDrawn { is_served: true },
+        Content::Joined,
+        Content::Plan { details: [Detail::Opening].into(), earlier: vec![Revision::new(407)] },
+    ]
+}
+
+pub(crate) fn warnings() -> Vec<Warning> {
+    vec![
+        Warning::DrawPayTime,
+        Warning::TransferTime,
+        Warning::GeneralStock,
+        Warning::OtherSale,
+        Warning::VariantWithoutUnits,
+        Warning::NoUnits,
+        Warning::DrawWithoutEntries,
+        Warning::ShipsFromPast,
     ]
 }

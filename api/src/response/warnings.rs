@@ -1,0 +1,15 @@
+//! The warnings about a sale, as clients see them.
+
+use firstcome_api_types::sale::SaleWarningBody;
+use firstcome_domain::sale::Warning;
+use firstcome_i18n::Locale;
+
+/// Returns each warning with its code and its English text, which is `word-sale-warning-CODE`.
+pub(crate) fn bodies(warnings: &[Warning]) -> Vec<SaleWarningBody> {
+    let body = |warning: &Warning| {
+        let detail =
+            Locale::ENGLISH.lookup(&format!("word-sale-warning-{}", warning.as_str()), None);
+        SaleWarningBody { code: warning.as_str().into(), detail: detail.unwrap_or_default() }
+    };
+    warnings.iter().map(body).collect()
+}

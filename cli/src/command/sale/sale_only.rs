@@ -1,0 +1,18 @@
+//! The safe default for a sale's product: it is sold only in sales.
+
+use firstcome_api_types::op;
+use firstcome_api_types::product::{ProductBody, ProductChange};
+use firstcome_terminal::client::Client;
+use firstcome_terminal::output::{self, Format};
+
+/// Makes a product available only in sales, unless it is so already or is a variant, whose parent decides.
+pub(super) async fn set(client: &Client, id: &str, format: Format) -> anyhow::Result<()> {
+    let read = client.send_ok(op::get_product(id)).await?;
+    let product: ProductBody = read.parse()?;
+    if !product.sale_only && product.parent_id.is_none() {
+        let change = ProductChange { sale_only: Some(true), ..ProductChange::default() };
+        client.send_ok(op::update_product(id, &change).if_match(read.etag()?)).await?;
+        output::remark(format, &format!("{id} is now sold only in sales"));
+    }
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! The mail that tells the entrants of a draw who were not drawn their place. From level 6 on.
+//!
+//! It may go to a hundred thousand people, and must not use up the relay while winners still need their
+//! sign-in codes. So its mailing starts with the draw, and waits twice: until the draw has given out its
+//! units, and then until the winners have committed, for two hours at most.
+
+use super::row::{Content, Mailing, Stage};
+use crate::draft::Draft;
+use crate::draw::row::Draw;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
+use crate::kernel::value::Millis;
+use crate::order::row::{Order, Status};
+use crate::sale::row::Sale;
+use crate::settings::row::SettingsExtra;
+use crate::stock::row::{Pool, PoolId};
+use crate::view::{RowSource, View as _};
+
+/// The longest wait for the winners.
+const WAIT_MAX_MS: i64 = 2 * 3_600_000;
+/// The content of the mailing while the draw is still giving out its units.
+const SERVING: Content = Content::NotDrawn { is_served: false };
+
+/// Starts the mailing for each sale that this decision has drawn, if anybody has entered and the setting
+/// `line_mails` is on.
+pub(super) fn follow(draft: &mut Draft<'_>) {
+    let drawn = draft.written::<Draw>().filter(|(before, now)| {
+        now.entries > 0
+            && now.randomness.is_some()
+            && before.is_none_or(|it| it.randomness.is_none())
+    });
+    let drawn: Vec<_> = drawn.map(|(_, draw)| draw.sale).collect();
+    if drawn.is_empty() || !draft.has(Feature::LineNews) || !is_wanted(draft.base()) {
+        return;
+    }
+    for id in drawn {
+        let whole = draft.get::<Sale>(id).and_then(|it| draft.get::<Sale>(it.whole()));
+        if let Some(sale) = whole {
+            let pools = sale.sales_with_stock().map(PoolId::Sale).collect();
+            draft.put(Mailing::new(PoolId::Sale(sale.id), SERVING, pools, draft.stamp()));
+        }
+    }
+}
+
+/// Returns whether the setting `line_mails` is on.
+pub(super) fn is_wanted(view: &dyn RowSource) -> bool {
+    view.get::<SettingsExtra>(()).is_some_and(|it| it.line_mails)
+}
+
+/// Returns whether the entrants of a pool's draw get this mail, which replaces the one that says that the
+/// sale is sold out.
+pub(super) fn covers(view: &dyn RowSource, pool: PoolId) -> bool {
+    let PoolId::Sale(id) = pool else { return false };
+    let whole = view.get::<Sale>(id).map(|it| PoolId::Sale(it.whole()));
+    whole.is_some_and(|it| view.get::<Mailing>(SERVING.notice_id(it)).is_some())
+}
+
+/// Ends the first wait if the draw has given out its units. Returns whether the mailing may go on.
+pub(super) fn end_serving(draft: &Draft<'_>, mailing: &mut Mailing) -> bool {
+    if mailing.content == SERVING && !is_serving(&draft.after(), mailing) {
+        (mailing.content, mailing.since) = (Content::NotDrawn { is_served: true }, draft.stamp());
+    }
+    mailing.content != SERVING
+}
+
+/// Returns whether a mailing cannot advance at `now` because it waits for a draw or its winners. Reads only
+/// the order at the cursor, so that the leader can ask often.
+pub fn is_waiting(view: &dyn RowSource, mailing: &Mailing, now: Millis) -> bool {
+    let Content::NotDrawn { is_served } = mailing.content else { return false };
+    if !is_served {
+        return is_serving(view, mailing);
+    }
+    let order = || view.get::<Order>(OrderId::new(mailing.next.1));
+    mailing.stage == Stage::Orders && order().is_some_and(|it| waits_for(mailing, &it, now))
+}
+
+/// Returns whether the mailing still waits for the buyer of this order: a winner who has neither committed to
+/// a reservation nor paid.
+pub(super) fn waits_for(mailing: &Mailing, order: &Order, now: Millis) -> bool {
+    let has_committed = order.extra.is_reservation && !order.awaits_commitment();
+    order.status == Status::PaymentPending
+        && !has_committed
+        && order.lines.iter().any(|line| line.extra.draw_place.is_some())
+        && now < mailing.since.now.plus(WAIT_MAX_MS)
+}
+
+/// Returns whether any draw of the mailing still has enough units for an entry that it has not reached, as
+/// while the sale is paused or paced.
+fn is_serving(view: &dyn RowSource, mailing: &Mailing) -> bool {
+    mailing.pools.iter().any(|pool| {
+        let PoolId::Sale(id) = pool else { return false };
+        let available = view.get::<Pool>(*pool).map_or(0, |it| it.balances.available);
+        view.get::<Draw>(*id)
+            .is_some_and(|it| it.has_fitting(available.try_into().unwrap_or(u8::MAX)))
+    })
+}

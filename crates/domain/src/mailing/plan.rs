@@ -1,0 +1,138 @@
+//! The notice that tells the holders of a reminder that the plan of a sale has changed. From level 6 on.
+//!
+//! A holder gets at most [`NOTICES_MAX`] of them. Nothing is counted for each holder: the mailing remembers
+//! when its predecessors started, and a holder was among the recipients of those that started after they
+//! booked.
+
+use std::collections::BTreeSet;
+
+use super::row::{About, Content, Detail, Mailing, Position};
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{SaleId, UserId, WaitlistEntryId};
+use crate::kernel::row::REVISIONS;
+use crate::kernel::value::Revision;
+use crate::product::row::Product;
+use crate::reminder::booking::{Booking, MailStatus};
+use crate::reminder::row::{LEAD_MS, ReminderList, RemindersBySale, SaleReminder};
+use crate::restore::timers_are_stopped;
+use crate::sale::row::{Sale, SalesByProduct, ships_from};
+use crate::stock::row::PoolId;
+use crate::view::{RowSource, View as _};
+use crate::waitlist::row::{EntryEnd, WaitlistByCustomer, WaitlistEntry};
+
+/// The most notices that one holder gets about one sale.
+const NOTICES_MAX: usize = 3;
+/// The most ended waitlist entries of one holder that are examined.
+const ENTRIES_MAX: usize = 100;
+
+/// Returns the sales with booked reminders whose plan this decision has changed, each with what has changed.
+pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
+    let base = draft.base();
+    let mut sales: BTreeSet<_> = draft.written::<Sale>().map(|(_, it)| it.whole()).collect();
+    for (_, product) in draft.written::<Product>() {
+        let first = (product.id, false, REVISIONS.0, SaleId::new(0));
+        let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
+        sales.extend(base.scan::<SalesByProduct>(first, last, usize::MAX).iter().map(|it| it.3));
+    }
+    if sales.is_empty() || !draft.has(Feature::LineNews) {
+        return Vec::new();
+    }
+    sales.retain(|id| base.get::<ReminderList>(*id).is_some_and(|it| it.booked > 0));
+    let found = sales.into_iter().filter_map(|id| Some((id, details(draft, id)?)));
+    found.filter(|(_, details)| !details.is_empty()).collect()
+}
+
+/// Returns what this decision has changed in the plan of a sale. Returns `None` once the sale has opened, or
+/// if it was closed before.
+fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
+    let (base, after) = (draft.base(), draft.after());
+    let (was, is) = (base.get::<Sale>(id)?, after.get::<Sale>(id)?);
+    let (old, new) = (base.get::<Product>(is.product)?, after.get::<Product>(is.product)?);
+    if is.opened || was.closed {
+        return None;
+    }
+    let opening = |it: &Sale| (it.opens_at, it.extra.admission.draw.is_some());
+    let has_new_price = draft
+        .written::<Sale>()
+        .any(|(before, now)| now.whole() == id && before.is_some_and(|it| it.price != now.price));
+    let all = [
+        (Detail::Opening, opening(&was) != opening(&is)),
+        (Detail::Price, has_new_price),
+        (Detail::ShipsFrom, ships_from(&old, Some(&was)) != ships_from(&new, Some(&is))),
+        // A restore withdraws products and the reopening offers them again, which no buyer has seen.
+        (Detail::Offer, old.is_offered() != new.is_offered() && !timers_are_stopped(base)),
+        (Detail::Closing, is.closed),
+    ];
+    Some(all.into_iter().filter_map(|(detail, differs)| differs.then_some(detail)).collect())
+}
+
+/// Builds the notice about these details of a sale. It replaces the previous one, and takes over its details
+/// if some of that one's mails may be unsent, which `has_backlog` suggests.
+pub(super) fn notice(
+    draft: &mut Draft<'_>,
+    sale: SaleId,
+    mut details: BTreeSet<Detail>,
+    has_backlog: bool,
+) -> Mailing {
+    let (target, mut earlier) = (PoolId::Sale(sale), Vec::new());
+    if let Some(last) = draft.get::<Mailing>(Content::plan_id(sale))
+        && let Content::Plan { details: unsent, earlier: before } = &last.content
+    {
+        details.extend(unsent.iter().filter(|_| last.is_sending() || has_backlog));
+        earlier.clone_from(before);
+        earlier.extend((last.queued > 0).then_some(last.since.revision));
+        earlier.drain(..earlier.len().saturating_sub(NOTICES_MAX));
+    }
+    // Whoever booked before the oldest of these has had all their notices.
+    let from = earlier.first().copied().filter(|_| earlier.len() == NOTICES_MAX);
+    let mailing =
+        Mailing::new(target, Content::Plan { details, earlier }, vec![target], draft.stamp());
+    Mailing { next: from.map_or(Mailing::START, |revision| (revision, 0)), ..mailing }
+}
+
+/// Returns the positions (booking revision and buyer) of up to `limit` reminders of a sale, from the given
+/// position to the revision `until`.
+pub(super) fn holders(
+    view: &dyn RowSource,
+    pool: PoolId,
+    (booked, user): Position,
+    until: Revision,
+    limit: usize,
+) -> Vec<Position> {
+    let PoolId::Sale(sale) = pool else { return Vec::new() };
+    let (first, last) = ((sale, booked, UserId::new(user)), (sale, until, UserId::new(u128::MAX)));
+    let keys = view.scan::<RemindersBySale>(first, last, limit);
+    keys.into_iter().map(|(_, booked, user)| (booked, user.get())).collect()
+}
+
+/// Returns what the mail to the holder at `position` is about, or `None` if they need none: they hear of the
+/// change as an entrant of the draw, or from the reminder itself, which is due now.
+pub(super) fn about(view: &dyn RowSource, mailing: &Mailing, position: Position) -> Option<About> {
+    let (Content::Plan { details, earlier }, PoolId::Sale(id)) = (&mailing.content, mailing.target)
+    else {
+        return None;
+    };
+    let (booked, user) = (position.0, UserId::new(position.1));
+    let booking = Booking::of(view, &*view.get::<SaleReminder>((id, user))?, None)?;
+    let is_reminded_now = details.iter().all(|it| *it == Detail::Opening)
+        && booking.opens_at <= mailing.since.now.plus(LEAD_MS)
+        && matches!(booking.status, MailStatus::Scheduled | MailStatus::Sent);
+    if is_reminded_now || booking.status == MailStatus::Entered || was_closed_out(view, id, user) {
+        return None;
+    }
+    let had = earlier.iter().filter(|it| booked < **it).count();
+    Some(About::Reminder { is_last: had.saturating_add(1) == NOTICES_MAX })
+}
+
+/// Returns whether the closing of a sale has ended an entry of this user, who gets another mail about that.
+fn was_closed_out(view: &dyn RowSource, sale: SaleId, user: UserId) -> bool {
+    let Some(sale) = view.get::<Sale>(sale).filter(|it| it.closed) else { return false };
+    let first = (user, true, sale.row.created.revision, WaitlistEntryId::new(0));
+    let last = (user, true, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
+    let keys = view.scan::<WaitlistByCustomer>(first, last, ENTRIES_MAX);
+    keys.into_iter().filter_map(|(.., id)| view.get::<WaitlistEntry>(id)).any(|entry| {
+        entry.reason == Some(EntryEnd::SaleClosed)
+            && sale.sales_with_stock().any(|id| entry.pool == PoolId::Sale(id))
+    })
+}

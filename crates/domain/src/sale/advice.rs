@@ -1,0 +1,102 @@
+//! The safe defaults for a new sale, and the warnings about one. The console and the command line share
+//! both. The API keeps its own defaults, and returns the warnings.
+
+use std::sync::Arc;
+
+use super::row::{Sale, SalesByProduct, Warning};
+use crate::kernel::date::Date;
+use crate::kernel::id::{ProductId, SaleId};
+use crate::kernel::row::REVISIONS;
+use crate::payment::transfer::TRANSFER_MS;
+use crate::product::row::Product;
+use crate::stock::row::{Balances, Pool, PoolId};
+use crate::view::{RowSource, View as _};
+
+const HOUR_SECONDS: i64 = 3_600;
+/// A draw's winners may be offline: half a day gives them time to sleep and read their mail.
+const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * HOUR_SECONDS;
+/// The time to pay that is proposed to a shop that takes bank transfers. It covers a long weekend.
+pub const TRANSFER_PAY_WITHIN_SECONDS: i64 = 5 * 24 * HOUR_SECONDS;
+/// The most open sales of one product that are compared with a sale.
+const OTHER_SALES_MAX: usize = 20;
+
+/// The terms that a new sale should get unless its seller chooses others.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SafeDefaults {
+    /// The sale's own time to pay. `None` means that the shop's setting will do.
+    pub pay_within_seconds: Option<i64>,
+    /// Whether the product should be sold only in sales, so that their limits cannot be bypassed.
+    pub sale_only: bool,
+}
+
+impl SafeDefaults {
+    /// Returns the defaults for a sale with or without a draw, in a shop with this time to pay.
+    pub fn of(is_draw: bool, shop_seconds: i64) -> Self {
+        let pay_within_seconds = is_draw.then(|| DRAW_PAY_WITHIN_SECONDS.max(shop_seconds));
+        Self { pay_within_seconds, sale_only: true }
+    }
+}
+
+/// Returns the warnings about a whole sale, as the rows are in `view`. A closed sale and a variant's sale have
+/// none.
+pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
+    let product = view.get::<Product>(sale.product);
+    let Some(product) = product.filter(|_| !sale.closed && sale.extra.parent.is_none()) else {
+        return Vec::new();
+    };
+    let parts: Vec<_> = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id)).collect();
+    let is_empty = |part: &Arc<Sale>| {
+        part.extra.units_to_take == 0 && balances(view, PoolId::Sale(part.id)).stocked() == 0
+    };
+    let has_no_units = parts.iter().all(is_empty);
+    let (created_at, is_draw) = (sale.row.created.now, sale.extra.admission.draw.is_some());
+    let pay_within_ms = sale.pay_within_ms.unwrap_or_else(|| view.settings().pay_within_ms);
+    let takes_transfers = view.shop().profile.payment_instructions.is_some()
+        && parts.iter().any(|it| it.price.amount > 0);
+    // The day before is allowed, because the shop's time zone may be behind UTC.
+    let yesterday = Date::of(created_at.plus(-TRANSFER_MS));
+    [
+        (Warning::DrawPayTime, is_draw && pay_within_ms < HOUR_SECONDS.saturating_mul(1_000)),
+        (Warning::TransferTime, takes_transfers && pay_within_ms < TRANSFER_MS),
+        (Warning::GeneralStock, has_general_stock(view, &product, &parts)),
+        (Warning::OtherSale, has_other_sale(view, sale)),
+        (Warning::VariantWithoutUnits, !has_no_units && parts.iter().any(is_empty)),
+        (Warning::NoUnits, has_no_units),
+        (Warning::DrawWithoutEntries, is_draw && sale.opens_at <= created_at),
+        (Warning::ShipsFromPast, sale.extra.ships_from.is_some_and(|day| day < yesterday)),
+    ]
+    .into_iter()
+    .filter_map(|(warning, applies)| applies.then_some(warning))
+    .collect()
+}
+
+fn balances(view: &dyn RowSource, pool: PoolId) -> Balances {
+    view.get::<Pool>(pool).map(|it| it.balances).unwrap_or_default()
+}
+
+/// Returns whether buyers can get the product or one of its variants from general stock, once the product
+/// and the sale are published. `parts` are the sales that hold the sale's units.
+fn has_general_stock(view: &dyn RowSource, product: &Product, parts: &[Arc<Sale>]) -> bool {
+    let has_units = |id: &ProductId| {
+        let taken = parts.iter().find(|it| it.product == *id).map(|it| it.extra.units_to_take);
+        view.get::<Product>(*id).is_some_and(|it| !it.discontinued)
+            && balances(view, PoolId::Product(*id)).available > taken.unwrap_or(0)
+    };
+    !product.extra.is_sale_only && product.extra.variants.iter().chain([&product.id]).any(has_units)
+}
+
+/// Returns whether another sale of the same product has available units that need no access code, and is open
+/// at some time while this one is.
+fn has_other_sale(view: &dyn RowSource, sale: &Sale) -> bool {
+    let first = (sale.product, false, REVISIONS.0, SaleId::new(0));
+    let last = (sale.product, false, REVISIONS.1, SaleId::new(u128::MAX));
+    let keys = view.scan::<SalesByProduct>(first, last, OTHER_SALES_MAX);
+    keys.into_iter().filter_map(|(.., id)| view.get::<Sale>(id)).any(|other| {
+        let is_public = !other.extra.is_draft && !other.extra.admission.needs_code;
+        let overlaps = !other.is_over(sale.opens_at) && !sale.is_over(other.opens_at);
+        other.id != sale.id
+            && is_public
+            && overlaps
+            && other.sales_with_stock().any(|id| balances(view, PoolId::Sale(id)).available > 0)
+    })
+}

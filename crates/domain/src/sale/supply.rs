@@ -1,0 +1,76 @@
+//! Where a new sale gets its units: from its product's general stock, or as new ones.
+//!
+//! A draft must change nothing that the public sees. So it leaves units that are on public sale in general
+//! stock, and takes them when it is published. If it is discarded, the new units that it got are removed again.
+
+use super::command::SaleCreateExtra;
+use super::row::Sale;
+use crate::draft::Draft;
+use crate::kernel::id::ProductId;
+use crate::outcome::Refusal;
+use crate::product::row::Product;
+use crate::stock::movements::{Cause, open_pool, pool_of, require_units, shift, transfer};
+use crate::stock::row::{Bucket, PoolId, Reason};
+
+/// Refuses unless the product's general stock has `units`, or the missing ones are to be added.
+pub(super) fn require(
+    draft: &mut Draft<'_>,
+    product: ProductId,
+    units: u64,
+    options: &SaleCreateExtra,
+) -> Result<(), Refusal> {
+    let needed = if options.restocks { 0 } else { units };
+    require_units(&pool_of(draft, PoolId::Product(product)), Bucket::Available, needed)
+}
+
+/// Creates the stock pool of a new sale, and moves `units` into it. Those that general stock lacks are added
+/// as new units. For a draft, it only notes in `sale` the units that are on public sale. The caller writes
+/// the sale.
+pub(super) fn stock(draft: &mut Draft<'_>, sale: &mut Sale, units: u64) {
+    let general = PoolId::Product(sale.product);
+    open_pool(draft, PoolId::Sale(sale.id));
+    let in_stock = units.min(pool_of(draft, general).balances.available);
+    if units > in_stock {
+        shift(draft, general, Reason::StockIn, units.saturating_sub(in_stock), Cause::default());
+    }
+    if sale.extra.is_draft {
+        sale.extra.units_added = units.saturating_sub(in_stock);
+    }
+    let is_on_sale = |it: &Product| it.is_offered_in(general);
+    if sale.extra.is_draft && draft.get::<Product>(sale.product).as_deref().is_some_and(is_on_sale)
+    {
+        sale.extra.units_to_take = in_stock;
+    }
+    allot(draft, sale, units.saturating_sub(sale.extra.units_to_take));
+}
+
+/// Moves the units that a published sale had left in general stock into it, as far as they are still
+/// available. Does nothing for a draft. The caller writes the sale.
+pub(super) fn take_rest(draft: &mut Draft<'_>, sale: &mut Sale) {
+    if sale.extra.is_draft {
+        return;
+    }
+    sale.extra.units_added = 0;
+    if sale.extra.units_to_take > 0 {
+        let available = pool_of(draft, PoolId::Product(sale.product)).balances.available;
+        let units = std::mem::take(&mut sale.extra.units_to_take).min(available);
+        allot(draft, sale, units);
+    }
+}
+
+/// Removes the new units of a draft that is being closed, so that they do not go to general stock. Does
+/// nothing for a sale that was published.
+pub(super) fn discard(draft: &mut Draft<'_>, sale: &Sale) {
+    let pool = PoolId::Sale(sale.id);
+    let units = sale.extra.units_added.min(pool_of(draft, pool).balances.available);
+    if units > 0 {
+        shift(draft, pool, Reason::StockOut, units, Cause::default());
+    }
+}
+
+fn allot(draft: &mut Draft<'_>, sale: &Sale, units: u64) {
+    if units > 0 {
+        let pools = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
+        transfer(draft, pools, Reason::Allot, units, Cause::default());
+    }
+}
