@@ -15,7 +15,7 @@ const { complaints, pathOf, submit, visitor } = require("./visitor");
 
 // A busy machine should not cause elections, or a slow_disk alarm, whose mail is partly in English.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\ndisk.slow = "1h"\n';
-const [PHONE_SIZE, DESK_SIZE] = [{ width: 390, height: 844 }, { width: 1280, height: 800 }];
+const [PHONE_SIZE, DESK_SIZE] = [{ width: 390, height: 664 }, { width: 1280, height: 800 }];
 const NAME = "Fjell Runner Jubiläumssondereditionswanderschuh";
 const WHITE_LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 440 100"><text x="4" y="76" textLength="432" font-size="72" font-weight="900" fill="#fff">NORDKICK</text></svg>';
 const ENGLISH = /\b(the|your|you|order|and|not|with|for|draw|shipping|cart|\d\s[AP]M)\b/i;

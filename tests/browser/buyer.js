@@ -48,16 +48,16 @@ async function doubleClickSecondTabAndBackMakeOneOrder({ cluster, sessions }) {
   const tab = await page.context().newPage();
   await tab.goto(page.url());
   await page.dblclick("[data-buy]");
-  await sees(page, "You got it");
+  await sees(page, "Reserved for you");
   assert(await page.evaluate(() => window.isSamePage), "no reload from the countdown to the order");
   await sees(tab, "4 left");
   await submit(tab, "/orders");
-  await sees(tab, /You got it|You already have an order/);
+  await sees(tab, /Reserved for you|You already have an order/);
   await tab.close();
   await page.reload();
   await page.evaluate(() => history.back());
   await page.press("[data-buy]:enabled", "Enter");
-  await sees(page, /You got it|You already have an order/);
+  await sees(page, /Reserved for you|You already have an order/);
   const orders = await cluster.orders(sale);
   assert.equal(orders.length, 1);
   await page.goto(`/orders/${orders[0].id}`);
@@ -93,7 +93,7 @@ async function leaderDiesBetweenClickAndAnswer(world, tries = 3) {
   const [decided] = await cluster.orders(sale);
   leader.start();
   await leader.ready();
-  await sees(page, "You got it");
+  await sees(page, "Reserved for you");
   assert.deepEqual((await cluster.orders(sale)).map(({ id }) => `/orders/${id}`), [pathOf(page)]);
   paths.unpaid = pathOf(page);
   await page.close();

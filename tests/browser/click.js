@@ -5,7 +5,7 @@ const { PASSWORD, PHONE, tomorrow, until } = require("./cluster");
 const { record } = require("./tour");
 const { follow, pathOf, sees, submit, visitor } = require("./visitor");
 
-const PHONE_390 = { width: 390, height: 844 };
+const PHONE_390 = { width: 390, height: 664 };
 const TITLE = "Fjell Runner GTX Midnight Aurora Anniversary Edition";
 
 async function saleInSizes(cluster, more) {
@@ -58,7 +58,7 @@ async function aRefusedPurchaseComesBackAsTheFormAfterTheLogin({ cluster }) {
   await record(page, "click-refused", "en");
   await page.check(`[value=${sale.variants[2].sale_id}]`);
   await submit(page, "/orders");
-  await sees(page, "You got it");
+  await sees(page, "Reserved for you");
   await submit(page, "/cancellations");
   await submit(page, "/cancellations");
   await page.close();

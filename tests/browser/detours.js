@@ -10,7 +10,7 @@ const { complaints, logIn, pathOf, sees, submit, visitor } = require("./visitor"
 
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
-const viewport = { width: 390, height: 844 };
+const viewport = { width: 390, height: 664 };
 
 async function buyer({ nodes: [node] }) {
   const page = await visitor(node, { viewport });

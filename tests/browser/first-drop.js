@@ -110,7 +110,7 @@ async function ownerSendsATestMail({ owner, relay }) {
 
 async function buyerGetsReady(world) {
   const { nodes, relay, sale } = world;
-  const page = (world.buyer = await visitor(nodes[1], { viewport: { width: 390, height: 844 }, timezoneId: "Europe/Berlin", hosts: HOSTS }));
+  const page = (world.buyer = await visitor(nodes[1], { viewport: { width: 390, height: 664 }, timezoneId: "Europe/Berlin", hosts: HOSTS }));
   await standIn(page);
   await page.goto("/");
   await page.click(`a[href="${sale}"]`);
@@ -166,7 +166,7 @@ async function buyerGetsOneSize(world) {
   // A week passes: production has no test clock.
   firstcome(`sale update ${sale.split("/").pop()} --opens-at now --url ${nodes[0].url}`);
   await page.click("[data-buy]");
-  for (const text of ["You got it", "Size: 42", TOTAL]) await sees(page, text);
+  for (const text of ["Reserved for you", "Size: 42", TOTAL]) await sees(page, text);
   world.order = pathOf(page);
   await record(page, "shop-won");
   await page.goto(sale);

@@ -98,7 +98,7 @@ async function buyerPays(world) {
 
 async function buy(page) {
   await page.click("[data-buy]");
-  await page.getByText("You got it").waitFor({ timeout: 240_000 });
+  await page.getByText("Reserved for you").waitFor({ timeout: 240_000 });
 }
 
 /** Opens a new sale at this host, makes the fault, and acts at once. */

@@ -82,6 +82,11 @@ fn a_drop_in_three_colours_is_created_with_one_form_and_bought() {
     run("whole-drop");
 }
 
+#[test]
+fn a_sold_out_drop_is_repeated_as_a_second_round_and_paid_on_a_small_phone() {
+    run("next-drop");
+}
+
 fn run(name: &str) {
     let _shared = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
     run_with(name, &[]);

@@ -52,6 +52,9 @@ async function setUpTheShop({ staff, pictures }) {
   await sees(staff, "Saved");
   await take(staff, "profile", "#region");
   await take(staff, "shipping", "#shipping");
+  await press(staff, "Give buyers 5 days to pay…");
+  await press(staff, "Save");
+  await staff.waitForURL("/console/settings");
   await staff.goto("/console/checklist");
   await take(staff, "checklist", "h1", ".checklist > :nth-child(5)");
   await staff.goto("/console/connections");
@@ -66,8 +69,9 @@ async function publishADrop(world) {
     name: "Fjell Runner", price: "129.90", description: "Our first trail runner, made in one run and never again.",
     "images.0.alt": "The shoe from the side", "images.1.alt": "The pair, toe to toe",
     size0: "41", units0: "8", size1: "42", units1: "12", size2: "43", units2: "10",
-    opens_at: tenNextWeek(), pay_within: "120", pay_unit: "Hours",
+    opens_at: tenNextWeek(),
   });
+  await reveal(staff.locator("[name=waitlist]"));
   await staff.check("[name=waitlist]");
   await take(staff, "drop-product", "section:has([name=price])");
   await take(staff, "drop-sizes", "section:has([name=size0])");
@@ -94,7 +98,7 @@ async function placeAnOrder(world) {
   await submit(buyer, "/address", { recipient: "Lena Vogel", line1: "Beispielweg 7", postcode: "10437", city: "Berlin" });
   await take(buyer, "order-and-pay", ".lines", "form[action$='/commitments']");
   await submit(buyer, "/commitments");
-  await take(buyer, "transfer-details", "h2:text('Pay by bank transfer')", "dl.facts + *");
+  await take(buyer, "transfer-details", "h2:text('Pay by bank transfer')", "section.transfer");
   world.order = `/console${pathOf(buyer)}`;
   await staff.reload();
   await take(staff, "running-sale", "h1", "table.records");

@@ -13,7 +13,7 @@ const { complaints, sees, submit, visitor } = require("./visitor");
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\nbeacon.relays = ""\n';
 const LOCALES = process.env.FULL_TOUR ? ["en", "ko"] : ["en"];
-const PHONE = { width: 390, height: 844 };
+const PHONE = { width: 390, height: 664 };
 const NAME = "Fjell Runner Ember × Studio Hafenkante, numbered anniversary edition in suede <b>and</b> mesh";
 const REASON = "Forty accounts, one address <script>alert(1)</script>";
 const krw = (amount) => ({ amount, currency: "KRW" });

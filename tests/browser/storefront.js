@@ -9,7 +9,7 @@ const { Cluster, PASSWORD, firstcome, run, tomorrow, until } = require("./cluste
 const { record, tour } = require("./tour");
 const { complaints, pathOf, sees, submit, visitor } = require("./visitor");
 
-const PHONE_390 = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 3 };
+const PHONE_390 = { viewport: { width: 390, height: 664 }, deviceScaleFactor: 3 };
 const eur = (amount) => ({ amount, currency: "EUR" });
 const ANSWERS = { name: "Lena Vogel", recipient: "Lena Vogel", phone: "+493023125001", password: PASSWORD, line1: "Beispielweg 7", postcode: "10437", city: "Berlin" };
 const WORDMARK = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 600 100">

@@ -182,7 +182,7 @@ async function buyerOrders({ relay }, host) {
   await submit(page, "/sign-up", { code: codeIn(mail), name: "Lena Vogel", phone: PHONE, password: PASSWORD });
   await page.goto(`/sales/${(await newSale(host, "Lamp")).id}`);
   await page.click("[data-buy]");
-  await sees(page, "You got it");
+  await sees(page, "Reserved for you");
   await page.close();
 }
 

@@ -98,7 +98,7 @@ async function fourPhotosAreLightOnAPhone({ cluster, sessions, screenshots }) {
   const sale = await cluster.api(`GET ${path.slice(1)}`);
   await sized(node, (await cluster.api(`GET products/${sale.product_id}`)).images);
 
-  const phone = await visitor(node, { viewport: { width: 390, height: 844 }, deviceScaleFactor: 3, isMobile: true });
+  const phone = await visitor(node, { viewport: { width: 390, height: 664 }, deviceScaleFactor: 3, isMobile: true });
   await phone.goto(path);
   const loaded = () =>
     phone.evaluate(async () => {

@@ -3,7 +3,7 @@
 const { chromium } = require("playwright-core");
 const { PASSWORD, PATIENCE_MS, doomed, tabs } = require("./cluster");
 
-const [PHONE_SIZE, DESK_SIZE] = [{ width: 360, height: 740 }, { width: 1200, height: 760 }];
+const [PHONE_SIZE, DESK_SIZE] = [{ width: 390, height: 664 }, { width: 1200, height: 760 }];
 /** Errors in the console (violations of the CSP among them), requests to other hosts, and the like. */
 const complaints = new Set();
 // Chromium also logs the refusals and the broken connections that these tests provoke.
@@ -68,8 +68,16 @@ async function logIn(page, email, path) {
   await submit(page, "/login", { email, password: PASSWORD });
 }
 
+/** Follows a link. If only the console's menu has it, that is opened first. */
 async function follow(page, name) {
-  await page.getByRole("link", { name, exact: true }).first().click();
+  const link = page.getByRole("link", { name, exact: true }).first();
+  const inMenu = page.locator("#menu").getByRole("link", { name, exact: true, includeHidden: true });
+  if (!(await link.count()) && (await inMenu.count())) {
+    const more = page.locator("[popovertarget=menu]");
+    if (!(await page.isVisible("#menu"))) await more.click();
+    await reveal(inMenu);
+  }
+  await link.click();
   await page.waitForLoadState();
 }
 

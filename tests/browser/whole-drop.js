@@ -12,7 +12,7 @@ const { complaints, follow, logIn, pathOf, sees, submit, visitor } = require("./
 
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
-const PHONE = { viewport: { width: 390, height: 844 }, locale: "de-DE", timezoneId: "Europe/Berlin" };
+const PHONE = { viewport: { width: 390, height: 664 }, locale: "de-DE", timezoneId: "Europe/Berlin" };
 const COLOURS = [["Grün", "#3f6b4a"], ["Schwarz", "#1b1b1d"], ["Sand", "#c9b48f"]];
 const SIZES = ["S", "M", "L", "XL"];
 const DAY_MS = 86_400_000;

@@ -9,6 +9,7 @@ pub mod date;
 pub mod duration;
 pub mod flag;
 pub mod format;
+pub mod iban;
 pub mod location;
 pub mod number;
 mod numeral;

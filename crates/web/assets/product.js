@@ -2,24 +2,27 @@
 
 /** @type {(selector: string, from?: ParentNode) => HTMLElement[]} */
 const all = (selector, from = document) => [...from.querySelectorAll(selector)].filter((it) => it instanceof HTMLElement);
-const sizes = () => all(".size input").filter((it) => it instanceof HTMLInputElement);
+const inputs = (/** @type {string} */ selector) => all(selector).filter((it) => it instanceof HTMLInputElement);
+const sizes = () => inputs(".size input:enabled");
+const colours = () => inputs("[name=among]");
 const COUNTRY = ".address [name=country]:has([data-requires])";
 
-/** The id of the size that is chosen. */
-export const chosenSize = () => sizes().find((size) => size.checked)?.value;
+const chosenSize = () => sizes().find((size) => size.checked)?.value;
+
+/** The id of the chosen size, or else the name of the chosen colour. The first colour needs no choice. */
+export const choice = () => chosenSize() ?? colours().slice(1).find((it) => it.checked)?.nextElementSibling?.textContent;
 
 /**
  * Prepares a page, or the part of it that has been replaced.
- * @param {string} [before] The size that was chosen in that part.
+ * @param {string} [before] The size or colour that was chosen in that part.
  */
 export function prepareProduct(before) {
   keepCode();
-  const wanted = before ?? chosenSize() ?? remembered();
+  const wanted = before ?? choice() ?? remembered();
   const size = sizes().find((size) => size.value === wanted);
-  if (size) size.checked = true;
-  const colour = size?.closest(".sizes")?.previousElementSibling?.querySelector("[name=among]");
-  if (colour instanceof HTMLInputElement) colour.checked = true;
-  if (size || location.pathname.endsWith("/ready")) keepSize();
+  const colour = colours().find((it) => it.nextElementSibling?.textContent === wanted || it.value.split(" ").includes(`${size?.value}`));
+  for (const input of [size, colour]) if (input) input.checked = true;
+  if (size || colour || location.pathname.endsWith("/ready")) keepSize();
   all("[data-local]").forEach(showLocalTime);
   all(COUNTRY).forEach(requireByCountry);
   showGallery();
@@ -35,11 +38,11 @@ function showGallery() {
   all(".slides").forEach(showPicture);
 }
 
-// The chosen size is in the page's address, in the links that lead back to it, and in this browser
+// The chosen size or colour is in the page's address, in the links that lead back to it, and in this browser
 // for the next visit.
 function keepSize() {
-  const id = chosenSize();
-  if (id) remembered(id);
+  const id = choice();
+  remembered(id ?? "");
   const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => name === "lang" || name === "code"));
   if (id) query.set("variant", id);
   // A reload must find the cached page, not the personal one.
@@ -78,11 +81,11 @@ function keepCode() {
   history.replaceState(history.state, "", address);
 }
 
-/** @param {string} [id] The size to remember from now on. */
+/** @param {string} [id] The size or colour to remember from now on. */
 function remembered(id) {
   const key = `size:${all(".buy [name=next]")[0]?.getAttribute("value")}`;
   try {
-    if (id) localStorage.setItem(key, id);
+    if (id !== undefined) localStorage.setItem(key, id);
     return localStorage.getItem(key);
   } catch {
     // Storage is turned off.
@@ -92,11 +95,12 @@ function remembered(id) {
 
 /** Shows the chosen size in the costs and in the checklist. */
 export function showSize() {
+  const id = choice();
+  if (id) for (const link of all("[data-choice]")) link.setAttribute("href", `${link.dataset.choice}`.replace("CHOICE", encodeURIComponent(id)));
   const size = sizes().find((size) => size.checked);
   if (!size) return;
   const places = ["[data-price]", "[data-fee]", "[data-total]"];
   size.dataset.costs?.split("\n").forEach((text, at) => all(places[at])[0]?.replaceChildren(text));
-  for (const link of all("[data-choice]")) link.setAttribute("href", `${link.dataset.choice}`.replace("CHOICE", size.value));
   for (const step of all("[data-chosen]")) {
     step.textContent = `${step.dataset.chosen}`.replace("{}", () => size.nextElementSibling?.textContent ?? "");
     step.classList.add("done");
@@ -141,7 +145,21 @@ function showPicture(slides) {
   // Browsers load lazy pictures far beyond the edge, so later slides stay hidden until they come into view.
   for (const at of [Math.floor(position), Math.ceil(position)]) slides.children[at]?.classList.add("wanted");
   const shown = Math.round(position);
-  all(".gallery a").forEach((link, at) => (link.ariaCurrent = at === shown ? "true" : null));
+  all(".thumbnails a").forEach((link, at) => (link.ariaCurrent = at === shown ? "true" : null));
+}
+
+/**
+ * Shows the large size of a picture over the page. Any tap closes it.
+ * @param {HTMLAnchorElement} link
+ */
+function enlarge(link) {
+  const [dialog, close, picture] = [document.createElement("dialog"), document.createElement("button"), new Image()];
+  Object.assign(picture, { src: link.href, alt: link.querySelector("img")?.alt });
+  picture.onload = () => picture.scrollIntoView({ block: "center", inline: "center" });
+  close.textContent = all(".slides")[0].dataset.close ?? "";
+  Object.assign(dialog, { className: "zoom", ariaLabel: picture.alt, onclick: () => dialog.close(), onclose: () => dialog.remove() });
+  dialog.append(close, picture);
+  document.body.appendChild(dialog).showModal();
 }
 
 /** @param {Element} select */
@@ -163,7 +181,12 @@ addEventListener("change", ({ target }) => {
   if (target instanceof HTMLSelectElement && target.matches(".buy [name=quantity]")) all("[action='/wishlist'] [name=quantity]")[0]?.setAttribute("value", target.value);
 });
 addEventListener("click", (event) => {
-  const at = all(".gallery a").findIndex((link) => event.composedPath().includes(link));
+  const link = event.target instanceof Element && event.target.closest(".slides a");
+  if (link instanceof HTMLAnchorElement) {
+    event.preventDefault();
+    enlarge(link);
+  }
+  const at = all(".thumbnails a").findIndex((link) => event.composedPath().includes(link));
   if (at < 0) return;
   // The anchor would scroll the whole page.
   event.preventDefault();

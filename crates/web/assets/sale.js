@@ -1,6 +1,6 @@
 // A sale's page follows its state and stock in place. The page has the parts for every state.
 
-import { chosenSize, prepareProduct } from "./product.js";
+import { choice, prepareProduct } from "./product.js";
 
 /** @typedef {number | string | null} Left */
 /** @typedef {{ state: string, offer_version: string, left: Left, variants?: Left[], queued?: number[] }} Brief */
@@ -72,7 +72,7 @@ function showForms(offer, name) {
   const [forms] = all("[data-forms]", offer);
   if (forms.dataset.forms === name) return;
   const quantity = () => forms.querySelector("select");
-  const [size, count] = [chosenSize(), quantity()?.value];
+  const [size, count] = [choice(), quantity()?.value];
   stored(offer, `${forms.dataset.forms}`)?.append(...forms.childNodes);
   forms.dataset.forms = name;
   forms.replaceChildren(stored(offer, name) ?? "");

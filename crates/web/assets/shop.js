@@ -3,7 +3,7 @@
 
 import { showOwnHeader } from "./header.js";
 import { USUAL_SECONDS_MAX, nextInterval, rest } from "./polling.js";
-import { chosenSize, prepareProduct, showOwnCopy, showSize } from "./product.js";
+import { choice, prepareProduct, showOwnCopy, showSize } from "./product.js";
 import { openSale, showSale } from "./sale.js";
 import { expect, fetchExpecting } from "./silence.js";
 
@@ -185,7 +185,7 @@ async function renewSale(page) {
   // Staff have withdrawn it, or made it a draw, which has another kind of page.
   if (answer?.status === 404 || fetched?.querySelector(".offer[data-live]")) return loadAgain();
   const now = fetched?.querySelector("[data-sale]");
-  const size = chosenSize();
+  const size = choice();
   if (now && !isSending) page.replaceWith(now);
   show();
   prepareProduct(size);
@@ -206,7 +206,7 @@ function takeOver(page) {
     const now = parts[at];
     if (!now || !part.isConnected || versions[at] === versionOf(now)) return;
     versions[at] = versionOf(now);
-    const [focused, size] = [part.querySelector("a:focus"), chosenSize()];
+    const [focused, size] = [part.querySelector("a:focus"), choice()];
     part.replaceWith(now);
     if (now.matches(".offer")) prepareProduct(size);
     all("a", now).find((link) => link.href === focused?.href)?.focus({ preventScroll: true });
@@ -335,7 +335,7 @@ function keepLoading(picture) {
 // A change of language keeps the size and the access code, which the cached page does not know.
 function keepChoices(form) {
   const next = new URL(new URL(form.action).searchParams.get("next"), location.href);
-  const choices = { variant: chosenSize(), code: document.querySelector(".offer [name=access_code]")?.value };
+  const choices = { variant: choice(), code: document.querySelector(".offer [name=access_code]")?.value };
   for (const [name, value] of Object.entries(choices)) if (value) next.searchParams.set(name, value);
   form.action = `/language?${new URLSearchParams({ next: next.pathname + next.search })}`;
 }
@@ -359,11 +359,15 @@ addEventListener("submit", (event) => {
 });
 addEventListener("click", ({ target }) => target.closest("[data-print]") && print());
 addEventListener("click", async ({ target }) => {
-  if (!target.dataset?.copy) return;
-  const link = new URL(target.dataset.copy, location.href).href;
-  // Only a secure page has a clipboard.
-  if (!navigator.clipboard) return prompt(target.textContent, link);
-  await navigator.clipboard.writeText(link);
+  const { copy, copyText } = target.dataset ?? {};
+  if (!copy && !copyText) return;
+  const text = copyText ?? new URL(copy, location.href).href;
+  try {
+    await navigator.clipboard.writeText(text);
+  } catch {
+    // Only a secure page has a clipboard, and the browser inside an app may refuse it.
+    return prompt(target.textContent, text);
+  }
   target.textContent = target.dataset.done;
 });
 // The waiting room has replaced its content.

@@ -22,7 +22,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (shown.title) @if shown.title != v.shop.name { " · " (v.shop.name) } }
-                link rel="icon" href=(logo.clone().unwrap_or_else(|| assets::icon_path(v.shop.accent)));
+                link rel="icon" href=(logo.unwrap_or_else(|| assets::icon_path(v.shop.accent)));
                 @if let Some(preview) = &shown.preview { (link_preview(v, &shown.title, preview)) }
                 link rel="stylesheet" href=(assets::path("shop.css"));
                 @if let Some(accent) = v.shop.accent { link rel="stylesheet" href=(assets::accent_path(accent)); }
@@ -40,7 +40,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                 @if !is_embedded {
                     a.skip href="#main" { (text!(v, "layout-skip-to-content")) }
                     header.top {
-                        a.brand href=(v.home()) { (brand(v, logo)) }
+                        a.brand href=(v.home()) { (picture::brand(v)) }
                         @if is_console { (console::navigation(v)) } @else { (shop_navigation(v, shown)) (store::unfinished::banner(v, shown)) }
                         p #offline role="status" hidden { (text!(v, "layout-offline")) }
                     }
@@ -51,17 +51,6 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
         }
     };
     Bytes::from(page.into_string())
-}
-
-/// Renders the shop's logo and name. The name is omitted for a wide logo, which is assumed to
-/// contain it.
-fn brand(v: &Visit, logo: Option<String>) -> Markup {
-    let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
-    let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));
-    html! {
-        @if let Some(logo) = logo { img src=(logo) alt=(if has_name { &v.shop.name } else { "" }); }
-        @if !has_name { (v.shop.name) }
-    }
 }
 
 /// Renders a page's Open Graph tags and structured data. They need absolute URLs, so an uploaded

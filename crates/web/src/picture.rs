@@ -45,7 +45,7 @@ pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
 }
 
 /// Returns the URL of a picture's large size, or the original URL if it has no sizes.
-fn large(v: &Visit, url: &str) -> String {
+pub(super) fn large(v: &Visit, url: &str) -> String {
     if has_sizes(v, url) { format!("{url}?size=large") } else { url.to_owned() }
 }
 
@@ -65,5 +65,17 @@ pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool)
         img src=(url) alt=(alt) width=(wide) height=(high) loading=[is_lazy.then_some("lazy")]
             srcset=[id.map(|_| format!("{} 800w, {} 1600w", small(url), large(v, url)))]
             sizes=[id.map(|_| format!("(max-width: 30rem) 200px, (max-height: 30rem) 200px, {width}"))];
+    }
+}
+
+/// Renders the shop's logo and name. The name is omitted for a wide logo, which is assumed to
+/// contain it.
+pub(super) fn brand(v: &Visit) -> Markup {
+    let logo = v.shop.details.logo_url.as_deref().map(small);
+    let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
+    let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));
+    html! {
+        @if let Some(logo) = logo { img src=(logo) alt=(if has_name { &v.shop.name } else { "" }); }
+        @if !has_name { (v.shop.name) }
     }
 }

@@ -51,6 +51,8 @@ async fn the_day_has_parcels_money_drops_and_revenue() {
     browser.open("/console").await;
     for shown in [
         "Orders to ship</a></dt><dd>1<",
+        "Orders to hand over</a></dt><dd>1<",
+        text(&ticket, "id"),
         "Refunds owed</a></dt><dd>1<",
         text(&parcel, "id"),
         text(&owed, "id"),
@@ -63,7 +65,7 @@ async fn the_day_has_parcels_money_drops_and_revenue() {
     ] {
         browser.shows(shown);
     }
-    for order in [&shipped, &unpaid, &ticket] {
+    for order in [&shipped, &unpaid] {
         browser.lacks(text(order, "id"));
     }
     browser.open("/console?days=junk").await;

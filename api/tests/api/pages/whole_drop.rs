@@ -260,46 +260,86 @@ async fn an_existing_product_gets_the_same_form_and_defaults() {
     send(&mut admin, SALES, &sent).await;
     let sale = sale_of(&admin).await;
     let product = product_of(&site, &sale).await;
-    let facts =
-        json!([sale["title"], sale["pay_within_seconds"], product["sale_only"], product["draft"]]);
-    assert_eq!(facts, json!(["Hoodie", 43_200, true, true]));
+    let facts = json!([sale["title"], sale["pay_within_seconds"], sale["draft"], product["draft"]]);
+    assert_eq!(facts, json!(["Hoodie", 43_200, true, false]));
     assert_eq!((count(&site, "sales").await, cells(&sale).as_array().unwrap().len()), (1, 3));
     site.get(&path(&sale, "/v1/sales", "")).send().await.is_problem(404, "not_found");
 
-    // The next drop takes the units that the first has left, gives black a picture, and publishes.
-    admin.submit(&path(&sale, SALES, "/closures"), &[]).await;
-    admin.open(&form).await;
-    admin.shows("name=\"units2\" value=\"30\"");
-    let (field, black) =
-        (format!("images-{}.0.id", text(&product["variants"][2], "id")), upload(&site, 2).await);
-    let next = [(field.as_str(), black.as_str()), ("draft", "false")];
-    admin.submit(SALES, &[&next[..], &[("units2", "31")]].concat()).await;
-    assert_eq!(admin.status, 409);
-    admin.shows("name=\"units2\" value=\"31\"");
-    assert_eq!(product_of(&site, &sale).await["draft"], true);
-    admin.submit(SALES, &[&next[..], &[("units2", "20")]].concat()).await;
-    let sale = sale_of(&admin).await;
-    assert_eq!(cells(&sale), json!([[{ "Colour": "Black <b>", "Size": "M" }, 20, black]]));
+    admin.shows("This sale is a draft");
+    admin.open(&path(&sale, "/sales", "/preview")).await;
+    admin.shows("preview of a draft");
+    admin.open(&path(&sale, SALES, "")).await;
+    admin.submit(&path(&sale, SALES, "/publication"), &[("sale_only", "true")]).await;
     site.get(&path(&sale, "/v1/sales", "")).send().await.is(200);
-
-    // A draft would hide that running sale.
-    admin.open(&form).await;
-    admin.lacks("Save as a draft");
-    admin.submit(SALES, &[("units2", "1"), ("draft", "true")]).await;
-    admin.shows("<strong>Draft</strong>: This drop cannot be a draft");
-    assert_eq!(
-        (count(&site, "sales").await, &product_of(&site, &sale).await["draft"]),
-        (2, &json!(false))
-    );
+    assert_eq!(product_of(&site, &sale).await["sale_only"], true);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_form_says_when_a_product_has_no_units_left_for_another_drop() {
+async fn the_next_drop_copies_the_terms_of_the_last_and_takes_new_units() {
     let site = shop().await;
+    let (mut admin, opens_at) = (staff(&site, Role::Operator), site.instant(3_600_000));
+    let terms = [
+        ("per_customer_limit", "2"),
+        ("waitlist", "true"),
+        ("pay_within", "3"),
+        ("pay_unit", "days"),
+        ("access", "code"),
+        ("disclosure", "bucketed"),
+        ("admit_per_second", "5"),
+        ("opening.mode", "local"),
+        ("opens_at", &opens_at),
+        ("ships_from", "2099-03-01"),
+        ("sale_only", "true"),
+    ];
+    let (first, _) = hoodie(&mut admin, &terms).await;
+    let form = format!("/console/sales/new?product_id={}", text(&first, "product_id"));
+    admin.open(&form).await;
+    for copied in [
+        "name=\"per_customer_limit\" value=\"2\"",
+        "name=\"waitlist\" value=\"true\" checked",
+        "name=\"pay_within\" value=\"3\"",
+        "value=\"days\" selected",
+        "value=\"code\" selected",
+        "value=\"bucketed\" selected",
+        "value=\"local\" selected",
+        "name=\"admit_per_second\" value=\"5\"",
+        "name=\"opens_at\" value=\"\"",
+        "name=\"ships_from\" value=\"\"",
+        "name=\"units0\" value=\"\"",
+        "This sale still holds units (33)",
+    ] {
+        admin.shows(copied);
+    }
+    let sent = admin.form(
+        SALES,
+        &[("units0", "7"), ("units2", "4"), ("ships_from", "2099-06-01"), ("draft", "true")],
+    );
+    send(&mut admin, SALES, &sent).await;
+    send(&mut admin, SALES, &sent).await;
+    let second = sale_of(&admin).await;
+    let units: Vec<_> = cells(&second).as_array().unwrap().iter().map(|it| it[1].clone()).collect();
+    assert_eq!(
+        json!([units, second["ships_from"], first["ships_from"]]),
+        json!([[7, 4], "2099-06-01", "2099-03-01"])
+    );
+    let mut buyer = Browser::new(&site);
+    buyer.open(&path(&first, "/sales", "")).await;
+    buyer.shows("Mar 1, 2099");
+    buyer.open(&path(&second, "/sales", "")).await;
+    assert_eq!(buyer.status, 404);
+    admin.submit(&path(&second, SALES, "/publication"), &[]).await;
+    let link = format!("Also in another drop: <a href=\"/sales/{}", text(&first, "id"));
+    buyer.open_until(&format!("/products/{}", text(&first, "product_id")), &link).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn at_level_5_the_form_asks_for_stock_first_and_offers_no_draft_of_a_public_product() {
+    let site = Site::start_at(Level::FIFTH, ApiOptions::default()).await;
     let (mut admin, hoodie) = (staff(&site, Role::Operator), site.product("Hoodie", 2).await);
     let form = format!("/console/sales/new?product_id={}", text(&hoodie, "id"));
     admin.open(&form).await;
     admin.lacks("Add stock first");
+    admin.lacks("Save as a draft");
     site.sale_of(&hoodie, json!({ "units": 2 })).await;
     admin.open_until(&form, "Add stock first").await;
 }

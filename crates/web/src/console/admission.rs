@@ -17,11 +17,13 @@ use super::local_time;
 use crate::form::{self, Errors};
 use crate::visit::Visit;
 
-const MODE: Field = Field("opening.mode", Pick(&["first_come", "beacon", "local"]));
+pub(super) const MODE: Field = Field("opening.mode", Pick(&["first_come", "beacon", "local"]));
 const ENTRIES_OPEN_AT: Field = Field("opening.entries_open_at", Time);
 const PACE: Field = Field("admit_per_second", NumberOr("unlimited"));
 const LIMIT_BY: Field =
     Field("limit_by", Pick(&["default", "account", "mailbox", "claim", "mailbox-claim"]));
+/// Without the choices that count the claims of another site's tokens, which few shops have.
+const PLAIN_LIMIT_BY: Field = Field("limit_by", Pick(&["default", "account", "mailbox"]));
 const ACCESS: Field = Field("access", Pick(&["open", "code"]));
 
 /// The fields that are fixed once the sale is open, or somebody has entered its draw.
@@ -32,11 +34,17 @@ pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 pub(super) const SETTING: Field =
     Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
 
-/// Renders the admission fields of a new sale with their submitted values. If `is_mode` is true, this is the
-/// choice between first come and a draw; otherwise it is all other fields. Unsupported fields are left out.
-pub(super) fn inputs(v: &Visit, is_mode: bool) -> Markup {
-    html! { @for field in OPENING.iter().chain(TERMS).filter(|field| (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)) {
-        (field.input(v, v.form_value(field.name()), false))
+/// Renders the admission fields of a new sale. `value` gives the text of each by its name. If `is_mode` is true,
+/// this is the choice between first come and a draw; otherwise it is all other fields. Unsupported fields are
+/// left out. So are the pace and the token claims, unless they have a value: the sale's editor has them.
+pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Markup {
+    let is_offered = |field: &&Field| {
+        (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)
+    };
+    html! { @for field in OPENING.iter().chain(TERMS).filter(is_offered) {
+        @let text = value(field.name());
+        @if field.0 == LIMIT_BY.0 && !text.contains("claim") { (PLAIN_LIMIT_BY.input(v, &text, false)) }
+        @else if field.0 != PACE.0 || !text.is_empty() { (field.input(v, &text, false)) }
     } }
 }
 

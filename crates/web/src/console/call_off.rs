@@ -7,7 +7,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::Value;
 
-use super::{action, message, titled};
+use super::{action, message, product, titled};
 use crate::error::PageError;
 use crate::format::number;
 use crate::page::Page;
@@ -33,6 +33,7 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Ok(Page::Redirect(page));
     }
     let people = v.send(op::get_sale_audience(id)).await?;
+    let product = v.send(op::get_product(&sale.product_id)).await?;
     let body = html! {
         p.hint { a href=(page) { (sale.title) } }
         ul {
@@ -41,7 +42,11 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
             @if people.handed_over_orders > 0 { li { (text!(v, "console-call-off-handed-over", count = number(v, people.handed_over_orders))) } }
             li { (text!(v, "console-call-off-line", count = number(v, people.line))) }
             li { (text!(v, "console-call-off-mail")) }
-            li { (text!(v, "console-call-off-units")) }
+            @if sale.draft { li { (text!(v, "console-call-off-units-of-draft")) } }
+            @else if !product.is_sold_outside_sales() { li { (text!(v, "console-call-off-units-kept")) } }
+        }
+        @if product.is_sold_outside_sales() && !sale.draft {
+            div.waiting { p { (text!(v, "console-call-off-units-for-sale")) } (product::sale_only_button(v, &product)) }
         }
         (action::unfolded(v, &format!("sales/{id}/cancellations"), &page, &html! {}, &Value::Null))
     };

@@ -27,11 +27,11 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "sales"), &body))
 }
 
-/// Renders a table of sales. A sale whose product is a draft in `products` is marked.
+/// Renders a table of sales. A draft is marked, and so is a sale whose product is a draft in `products`.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
         let product = products.iter().find(|it| it.id == sale.product_id);
-        let is_draft = product.is_some_and(|it| it.draft);
+        let is_draft = !sale.draft && product.is_some_and(|it| it.draft);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
             html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(v, product)) (sale.title) } },

@@ -4,7 +4,7 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::words::{Availability, SaleState};
+use firstcome_api_types::words::SaleState;
 use firstcome_domain::Feature;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_i18n::text;
@@ -91,9 +91,8 @@ pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
 /// Returns `None` if no units are left, or the product cannot be bought outside sales.
 pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<String> {
     let left = sale.stock.numbers.unwrap_or_default().available;
-    let is_for_sale =
-        !product.sale_only && !product.draft && product.status != Availability::Discontinued;
-    (is_for_sale && left > 0).then(|| text!(v, "console-close-units", number = number(v, left)))
+    (product.is_sold_outside_sales() && left > 0 && !sale.draft)
+        .then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
 /// Returns the notes that tell staff whether a sale will follow a change of its product's price,

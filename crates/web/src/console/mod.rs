@@ -53,6 +53,7 @@ mod packing_slips;
 mod payments;
 pub(crate) mod pictures;
 mod product;
+mod publication;
 mod refund;
 mod return_receipt;
 mod sale;
@@ -96,6 +97,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["drops"] | ["drops" | "sales", "new"]) => new_drop::show(v).await,
         (true, ["drops" | "sales"]) => new_drop::submit(v).await,
         (false, ["sales", id]) => sale::show(v, id).await,
+        (true, ["sales", id, "publication"]) => publication::submit(v, id).await,
         (false, ["sales", id, "entries"]) => entries::list(v, id).await,
         (true, ["sales", id, "checkout-tests"]) => checkout_test::show(v, id).await,
         (false, ["sales", id, "totals"]) => totals::show(v, id).await,

@@ -1,4 +1,7 @@
-//! The navigation of the console: selling first, then the shop's setup, then the system.
+//! The navigation of the console: the daily pages first, then the others, the shop's setup and the system.
+//!
+//! A phone shows only the daily pages. The rest is a popover there, which needs no script. On a wide screen, the
+//! style sheet shows that popover in place.
 
 use firstcome_api_types::op;
 use firstcome_i18n::text;
@@ -9,15 +12,11 @@ use crate::form;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The pages, in groups with their headings.
-const SECTIONS: [(Option<&str>, &[&str]); 3] = [
-    (None, &["today", "orders", "sales", "products", "payments", "month", "messages", "files"]),
-    (Some("setup"), &["shop", "settings", "users", "second-factor", "checklist"]),
-    (
-        Some("system"),
-        &["cluster", "names", "connections", "api-keys", "webhooks", "outbox", "audit"],
-    ),
-];
+const DAILY: &[&str] = &["today", "orders", "sales", "products"];
+const OCCASIONAL: &[&str] = &["payments", "month", "messages", "files"];
+const SETUP: &[&str] = &["shop", "settings", "users", "second-factor", "checklist"];
+const SYSTEM: &[&str] =
+    &["cluster", "names", "connections", "api-keys", "webhooks", "outbox", "audit"];
 
 pub(crate) fn navigation(v: &Visit) -> Markup {
     let current = match v.path().split('/').nth(2) {
@@ -48,19 +47,29 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             && (v.offers(needed)
                 || !["second-factor", "messages", "month", "names"].contains(&name))
     };
+    let has_any = |names: &[&str]| names.iter().any(|it| is_offered(it));
+    let links = |names: &[&str]| {
+        html! { @for name in names.iter().filter(|it| is_offered(it)) {
+            a href={ "/console" @if *name != "today" { "/" (name) } } aria-current=[(*name == current).then_some("page")] { (word(v, name)) }
+        } }
+    };
     html! {
-        nav aria-label=(text!(v, "layout-console")) { @for (heading, names) in SECTIONS.into_iter().filter(|it| it.1.iter().any(|name| is_offered(name))) {
-            div role="group" aria-labelledby=[heading.map(|it| format!("nav-{it}"))] {
-                @if let Some(heading) = heading { small id={ "nav-" (heading) } { (word(v, heading)) } }
-                @for name in names.iter().filter(|it| is_offered(it)) {
-                    a href={ "/console" @if *name != "today" { "/" (name) } } aria-current=[(*name == current).then_some("page")] { (word(v, name)) }
+        nav aria-label=(text!(v, "layout-console")) {
+            div.daily { (links(DAILY)) button.quiet type="button" popovertarget="menu" { (text!(v, "console-sale-more")) } }
+            div #menu popover {
+                div { (links(OCCASIONAL)) }
+                @if has_any(SETUP) {
+                    div role="group" aria-labelledby="nav-setup" { small #nav-setup { (word(v, "setup")) } (links(SETUP)) }
+                }
+                @if has_any(SYSTEM) {
+                    details open[SYSTEM.contains(&current)] { summary { small { (word(v, "system")) } } div { (links(SYSTEM)) } }
+                }
+                form method="post" action="/logout" {
+                    (form::hidden("next", "/console"))
+                    button.quiet { (text!(v, "common-log-out")) }
                 }
             }
-        } }
-        (help_link(v))
-        form method="post" action="/logout" {
-            (form::hidden("next", "/console"))
-            button.quiet { (text!(v, "common-log-out")) }
         }
+        (help_link(v))
     }
 }

@@ -178,7 +178,18 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         OrderAction::Unpack => button("unpackings"),
         _ => html! {},
     };
-    html! { @for action in STEPS.iter().filter(|it| order.allows(it)) { (of(action)) } }
+    let offered = STEPS.iter().filter(|it| order.allows(it));
+    if !order.allows(&OrderAction::Settle) || of(&OrderAction::RecordTransfer).0.is_empty() {
+        return html! { @for action in offered { (of(action)) } };
+    }
+    // Recording a transfer is the usual way to mark an order as paid, so it takes that button's place.
+    let others =
+        offered.filter(|it| !matches!(it, OrderAction::Settle | OrderAction::RecordTransfer));
+    html! {
+        (of(&OrderAction::RecordTransfer))
+        @for action in others { (of(action)) }
+        (super::unfolding(&text!(v, "console-sale-more"), &html! { div.steps { (of(&OrderAction::Settle)) } }))
+    }
 }
 
 /// Renders the details of an order's payment, shipment and return.

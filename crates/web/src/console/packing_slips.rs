@@ -1,6 +1,5 @@
 //! Packing slips for the orders to ship: one printed page for each parcel, without prices.
 
-use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrdersRevealRequest;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
@@ -8,15 +7,11 @@ use firstcome_api_types::packing::NewPacking;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{cell, or_dash, table, test_mark};
 use crate::error::PageError;
 use crate::form;
-use crate::format::{address_lines, time};
-use crate::order_lines::units_left;
 use crate::page::Page;
-use crate::store::legal;
+use crate::store::slip;
 use crate::visit::Visit;
-use crate::words::word;
 
 /// The most orders whose addresses one request can reveal.
 const SLIPS_MAX: u32 = 100;
@@ -68,8 +63,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             .await?
             .data;
     }
-    let address_of =
-        |order: &OrderBody| customers.iter().find(|it| it.order_id == order.id)?.address.as_ref();
+    let customer_of = |order: &OrderBody| customers.iter().find(|it| it.order_id == order.id);
     let body = html! {
         h1.screen-only { (title) }
         div.steps {
@@ -77,7 +71,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             @if let Some(cursor) = &page.next_cursor { (request(&text!(v, "console-next-page"), cursor)) }
         }
         @if page.data.is_empty() { p.empty { (text!(v, "console-nothing-here")) } }
-        @for order in &page.data { (slip(v, order, address_of(order))) }
+        @for order in &page.data { (slip::render(v, order, customer_of(order))) }
     };
     Ok(Page::private(title, body))
 }
@@ -92,25 +86,6 @@ async fn under_review(v: &Visit) -> Result<Vec<String>, PageError> {
         cursor = reviews.next_cursor;
         if cursor.is_none() {
             return Ok(ids);
-        }
-    }
-}
-
-/// Renders the packing slip of one order: recipient, sender and items, without prices. Leaves out
-/// lines that need no shipping or have no units left.
-fn slip(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
-    let lines = order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
-    let rows =
-        lines.map(|it| [cell(units_left(it)), cell(it.full_name()), or_dash(it.sku.as_ref())]);
-    html! {
-        article.slip {
-            h2 { (text!(v, "console-order-title", number = order.name())) (test_mark(v, order.test)) }
-            p.hint { (time(v, &order.placed_at)) }
-            div.pair {
-                section { h3 { (text!(v, "order-delivery-address")) } @if let Some(it) = address { (address_lines(v, it)) } }
-                section { h3 { (word(v, "sender")) } (legal::seller(v, &v.shop.details.seller)) }
-            }
-            (table(v, ["units", "items", "sku"], rows))
         }
     }
 }

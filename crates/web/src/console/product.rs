@@ -82,6 +82,20 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
+/// Renders the button that makes a product available only in sales, and returns to the current page. Renders
+/// nothing for a variant, whose parent decides.
+pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Markup {
+    let can_change = v.may(op::update_product::OPERATION)
+        && v.shop.offers_field(op::update_product::OPERATION, "sale_only");
+    html! { @if can_change && product.parent_id.is_none() {
+        form method="post" action={ "/console/products/" (product.id) "/edit" } {
+            (form::key()) (form::hidden("next", v.path())) (form::hidden("sale_only", "true"))
+            (form::hidden("version", &format!("\"{}\"", product.version)))
+            button.quiet { (text!(v, "drop-sell-only-in-sales")) }
+        }
+    } }
+}
+
 fn facts(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         p.facts {
@@ -145,7 +159,7 @@ fn sales(v: &Visit, product: &ProductBody) -> Markup {
     let rows = sales.iter().map(|sale| {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
-            badge(v, &sale.state),
+            html! { (badge(v, &sale.state)) @if sale.draft { " " (badge(v, "draft")) } },
             html! { (money(v, &sale.price)) @if !sale.keeps_its_price() { br; small { (text!(v, "console-price-follows-product")) } } },
             time(v, &sale.opens_at),
             or_dash(sale.stock.numbers.map(|it| it.available)),

@@ -19,7 +19,7 @@ use super::cluster::{self};
 use super::consequence::has_opened;
 use super::{
     access_codes, action, audience, call_off, cell, consequence, edit, export, if_allowed, message,
-    orders, product, stock, table, titled, totals, traffic, unfolding, waitlist,
+    orders, publication, stock, table, titled, totals, traffic, unfolding, waitlist,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
@@ -50,7 +50,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         let current = tokio::time::timeout(DRAFT_TIMEOUT, current).await;
         product = current.ok().and_then(Result::ok).or(product);
     }
-    let draft = product.as_ref().filter(|it| it.draft);
+    let is_draft = sale.draft || product.as_ref().is_some_and(|it| it.draft);
+    let ships_from = sale.ships_from.as_ref().or_else(|| product.as_ref()?.ships_from.as_ref());
     let cluster = if_allowed(v, op::get_cluster().local()).await?;
     let numbers = sale.stock.numbers;
     let (sold, held, available) =
@@ -72,13 +73,14 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 span { (money(v, &sale.price)) }
                 a href={ "/console/products/" (sale.product_id) } { (word(v, "product_id")) }
                 (stock::links(v, id, sale.variants.is_empty()))
-                @if draft.is_none() { a href=(url::page_of(id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
+                @if !is_draft { a href=(url::page_of(id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
                 @if sale.waitlist { a href={ (v.path()) "/entries" } { (text!(v, "console-entries-title")) } }
                 a href={ "/console/files?sale_id=" (id) } { (text!(v, "console-export-title")) }
             }
             p.facts.hint {
                 span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
                 @if let Some(end) = &sale.closes_at { span { (word(v, "closes_at")) ": " (time(v, end)) } }
+                @if let Some(day) = ships_from { span { (word(v, "ships_from")) ": " (v.locale.calendar_date(day)) } }
                 @if let Some(at) = &sale.called_off_at { span { (word(v, "called_off")) ": " (time(v, at)) } }
                 @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "console-price-follows-product")) } }
                 span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
@@ -89,11 +91,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             @if let Some(count) = sale.reminders_missed.filter(|it| *it > 0) {
                 p.refused { (text!(v, "console-reminders-missed", count = count)) }
             }
-            @if let Some(note) = consequence::transfer_time(v, sale.pay_within_seconds).filter(|_| sale.state != SaleState::Closed) {
-                p.waiting { (note) }
-            }
         }
-        div data-live=(draft.map_or(0, |it| it.version)) { @if let Some(draft) = draft { (product::draft_notice(v, draft)) } }
+        (publication::notices(v, &sale, product.as_ref()))
         (steps)
         section data-live data-sample=(sample.to_string()) {
             (stock::figures(v, numbers.unwrap_or_default()))
@@ -122,15 +121,17 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&sale.title, &body))
 }
 
-/// Renders the sale's state, which distinguishes a called-off sale from a closed one.
+/// Renders the sale's state, which distinguishes a called-off sale from a closed one, and marks a draft.
 pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
-    badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
+    let state = if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() };
+    html! { (badge(v, state)) @if sale.draft { " " (badge(v, "draft")) } }
 }
 
 /// Renders a sale's action buttons. Rarely used ones are collapsed while the sale runs. The script
 /// replaces them only when the set changes, so that no form closes while in use.
 async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
+    let is_spent = matches!(sale.state, SaleState::Closed | SaleState::SoldOut);
     let can_call_off = call_off::is_offered(v, sale).await;
     let button_with = |step: &str, given: &Markup| {
         action::button_with(v, &format!("sales/{}/{step}", sale.id), v.path(), given)
@@ -146,18 +147,31 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
     // The script pairs live parts by their position, so this one is always present.
     let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
     let link = v.shop.absolute(&url::page_of(&sale.id)).unwrap_or_else(|| url::page_of(&sale.id));
-    let offered = (is_over, sale.paused, can_call_off, sale.variants.len(), add_variant.is_some());
+    let offered = (
+        is_over,
+        is_spent,
+        sale.paused,
+        sale.draft,
+        can_call_off,
+        sale.variants.len(),
+        add_variant.is_some(),
+    );
     let for_buyers = html! {
         (message::button(v))
         @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "console-call-off")) "…" } }
     };
     html! {
         div.steps data-live={ (format!("{offered:?}")) (sale.access) } {
-            @if is_over { (closing) (for_buyers) } @else {
-                button type="button" data-scripted hidden data-copy=(link) data-done=(text!(v, "console-copied")) { (text!(v, "console-copy-link")) }
+            @if is_over {
+                (closing)
+                @if v.shop.level.has(Feature::NextDrop) { (edit::button(v)) }
+                (for_buyers)
+            } @else {
+                button.quiet[sale.draft] type="button" data-scripted hidden data-copy=(link) data-done=(text!(v, "console-copied")) { (text!(v, "console-copy-link")) }
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
             }
+            @if let Some(product) = product.filter(|_| is_spent) { (super::new_drop::button(v, Some(product))) }
             @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
             @if !is_over { (unfolding(&text!(v, "console-sale-more"), &html! { div.steps {
                 (unfolding(&text!(v, "console-embed"), &embedding(v, sale)))

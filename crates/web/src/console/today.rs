@@ -1,4 +1,4 @@
-//! The start page: orders to ship, awaited transfers, payments that need attention, drops, and revenue by day.
+//! The start page: orders to ship or hand over, awaited transfers, payments that need attention, drops, and revenue by day.
 //!
 //! Every part is one page of an index or a sum that the cluster keeps, so the cost does not grow with
 //! the number of orders. It names no customers, so it writes nothing and works without a leader.
@@ -43,6 +43,11 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         parcels = v.send(to_ship()).await?;
     }
     parcels.data.retain(|it| !it.waits_for_decision());
+    // The newest come first, because tickets that nobody has marked stay paid for good.
+    let mut pick_ups = v
+        .send(with("paid").query("parcel", false).filter("pre_order", orders::due_only(v)))
+        .await?;
+    pick_ups.data.retain(|it| !it.waits_for_decision());
     let returns = v.send(with("return_requested")).await?;
     let mut listed = None;
     if v.shop.offers_field(op::list_all_orders::OPERATION, "attention") {
@@ -79,10 +84,9 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         revenue = Some(v.send(op::get_revenue().query("days", days).local()).await?);
     }
     let body = html! {
-        (checklist::summary(v).await)
-        @if may(Permission::SalesWrite) { div.steps { (super::new_drop::button(v, None)) } }
         dl.figures {
             (counter(v, "to_ship", "orders?status=paid&parcel=true", &parcels))
+            (counter(v, "to_hand_over", "orders?status=paid&parcel=false", &pick_ups))
             @if let Some(listed) = &listed { (counter(v, "attention", "orders?attention=any", listed)) }
             (counter(v, "return_requested", "orders?status=return_requested", &returns))
             (counter(v, "review", "payments?attention=review", &review))
@@ -101,12 +105,18 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             (orders::rows(v, &parcels.data[..parcels.data.len().min(ROWS_MAX)], &[]))
             div.steps { @if may(Permission::ExportRun) { (export::parcels_button(v)) } (packing_slips::button(v)) }
         }
+        @if !pick_ups.data.is_empty() {
+            h2 { (word(v, "to_hand_over")) }
+            (orders::rows(v, &pick_ups.data[..pick_ups.data.len().min(ROWS_MAX)], &[]))
+        }
         @if !awaited.is_empty() { (awaited_transfers(v, &awaited)) }
         @if !open_payments.is_empty() {
             h2 { (text!(v, "console-today-money")) }
             (payments::rows(v, open_payments))
         }
+        (checklist::summary(v).await)
         h2 { (text!(v, "console-today-drops")) }
+        @if may(Permission::SalesWrite) { div.steps { (super::new_drop::button(v, None)) } }
         (catalogue::sale_rows(v, &drops, &products))
         @if let Some(revenue) = &revenue { (by_day(v, days, revenue)) }
     };
@@ -132,12 +142,12 @@ fn awaited_transfers(v: &Visit, orders: &[OrderBody]) -> Markup {
 }
 
 /// Renders a dashboard counter: a label that links to `path`, and the number of items in `list`,
-/// with `+` if it has more pages.
+/// with `+` if it has more pages. Renders nothing if the list is empty, as there is nothing to do.
 fn counter<T>(v: &Visit, name: &str, path: &str, list: &List<T>) -> Markup {
-    html! { div {
+    html! { @if !list.data.is_empty() { div {
         dt { a href={ "/console/" (path) } { (word(v, name)) } }
         dd { (list.data.len()) @if list.next_cursor.is_some() { "+" } }
-    } }
+    } } }
 }
 
 /// Returns, per currency, the total net revenue and the highest daily amount (at least 1), which

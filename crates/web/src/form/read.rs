@@ -31,10 +31,15 @@ impl Errors {
 
     /// Fails with a validation error that lists the recorded field errors, if there are any.
     pub(crate) fn finish(self, v: &Visit) -> Result<(), PageError> {
+        self.finish_as(&text!(v, "error-invalid-form"))
+    }
+
+    /// Fails like [`Self::finish`], with this title.
+    pub(crate) fn finish_as(self, title: &str) -> Result<(), PageError> {
         if self.0.is_empty() {
             return Ok(());
         }
-        let mut problem = Problem::field(&text!(v, "error-invalid-form"), "", String::new());
+        let mut problem = Problem::field(title, "", String::new());
         problem.body.errors = self.0;
         Err(PageError::Refused(Box::new(problem)))
     }

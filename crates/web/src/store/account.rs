@@ -2,25 +2,20 @@
 
 use firstcome_api_types::address::{AddressBody, AddressChange};
 use firstcome_api_types::op;
-use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::user::UserBody;
-use firstcome_api_types::variant::full_name;
-use firstcome_api_types::waitlist::WaitlistEntryBody;
-use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{address_form, buy, load, room, shipping, terms, waitlist};
+use super::{address_form, buy, place, shipping};
 use crate::error::PageError;
+use crate::form;
 use crate::form::problem_alert;
 use crate::format::address_lines;
 use crate::language;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
-use crate::{form, url};
 use firstcome_i18n::Locale;
 
 /// Shows the account page.
@@ -34,20 +29,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
     let places = v.send(op::list_waitlist_entries()).await?;
     let mut rows = Vec::new();
     for place in &places.data {
-        let sale = match &place.sale_id {
-            Some(id) => load::sale(v, id).await.ok(),
-            None => None,
-        };
-        let product = match sale.as_ref().map(|sale| &sale.product_id).or(place.product_id.as_ref())
-        {
-            Some(id) => load::product(v, id).await.ok(),
-            None => None,
-        };
-        let is_not_drawn = match &sale {
-            Some(sale) => room::was_not_drawn(v, place, sale).await,
-            None => false,
-        };
-        rows.push(waitlist_row(v, place, sale.as_deref(), product.as_deref(), is_not_drawn));
+        rows.push(place::row(v, place).await);
     }
     let is_usable = |it: &AddressBody| it.is_default && v.shop.serves(buy::country_of(v, it));
     let lacks_address = !addresses.data.iter().any(is_usable);
@@ -115,53 +97,6 @@ pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-/// Renders a waitlist entry on the account page, with its position or result and, while it waits, a
-/// button to leave. `sale` and `product` are `None` for a draft, which buyers cannot see.
-/// `is_not_drawn` means that the draw gave all units to others.
-fn waitlist_row(
-    v: &Visit,
-    place: &WaitlistEntryBody,
-    sale: Option<&SaleBody>,
-    product: Option<&ProductBody>,
-    is_not_drawn: bool,
-) -> Markup {
-    let name = product.map_or_else(
-        || place.name.clone().unwrap_or_else(|| text!(v, "waitlist-unnamed-item")),
-        |it| full_name(sale.map_or(&it.name, |sale| &sale.title), &it.options),
-    );
-    let page = match sale {
-        Some(sale) if !waitlist::has_room(sale) => Some(url::page_of(&sale.id)),
-        _ if place.sale_id.is_some() => Some(url::place(&place.id)),
-        _ => product.map(|it| url::page_of(&it.id)),
-    };
-    let is_called_off = sale.is_some_and(|sale| sale.called_off_at.is_some());
-    let has_draw = sale.is_some_and(|sale| sale.opening.is_draw());
-    html! {
-        a href=[page] { span { (name) " × " (place.quantity) } }
-        @match (place.position, &place.order_id) {
-            (_, None) if is_called_off => span.hint { (text!(v, "sale-called-off")) },
-            (_, None) if is_not_drawn => span { (text!(v, "room-account-not-drawn")) },
-            (Some(0), _) => span { (text!(v, "account-you-are-next")) },
-            (Some(ahead), _) => span {
-                @if place.position_exact { (text!(v, "account-waitlist-ahead", count = ahead)) }
-                @else if has_draw { (text!(v, "room-account-ahead-at-most", count = ahead)) }
-                @else { (text!(v, "account-waitlist-ahead-at-least", count = ahead)) }
-            },
-            (None, Some(order)) => a href={ "/orders/" (order) } { (text!(v, "account-your-order")) },
-            (None, None) if place.status == WaitlistEntryStatus::Waiting => span { (text!(v, "room-account-entered")) },
-            (None, None) => span.hint { (text!(v, "account-waitlist-over")) },
-        }
-        (room::removal(v, place).unwrap_or_default())
-        @if place.status == WaitlistEntryStatus::Waiting && !is_called_off {
-            form method="post" action={ "/places/" (place.id) "/removal" } {
-                button.quiet { (text!(v, "account-leave")) }
-            }
-            (terms::of_entry(v, place, sale, product))
-            (waitlist::lower_form(v, place, "/account#places"))
-        }
-    }
-}
-
 fn address_row(v: &Visit, address: &AddressBody) -> Markup {
     let button = |step: &str, label: &str| {
         html! {
@@ -206,7 +141,7 @@ pub(super) async fn add_address(v: &Visit) -> Result<Page, PageError> {
 
 /// Saves an address. It becomes the default if the shop delivers there but not to the current default.
 async fn save_address(v: &Visit) -> Result<(), PageError> {
-    let address = address_form::complete(v)?;
+    let address = address_form::confirmed(v)?;
     let saved = v.submit(op::add_address(&address)).await?;
     address_form::fill_account(v, &address).await;
     let is_candidate = !saved.is_default && v.shop.serves(buy::country_of(v, &saved));

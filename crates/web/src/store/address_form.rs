@@ -7,12 +7,19 @@ use firstcome_api_types::me::ProfileChange;
 use firstcome_api_types::op;
 use firstcome_api_types::user::UserBody;
 use firstcome_i18n::text;
+use http::Method;
 use maud::{Markup, html};
+use serde_json::json;
+use xxhash_rust::xxh3::xxh3_64;
 
+use super::address_check::{Doubt, doubts};
 use crate::error::PageError;
-use crate::form::{Errors, error, field, is_invalid, phone};
+use crate::form::{Errors, error, field, hidden, is_invalid, phone};
 use crate::format::countries;
 use crate::visit::Visit;
+
+/// The hidden field with the hash of the address that the buyer has been asked about.
+const QUESTIONED: &str = "questioned_address";
 
 /// Returns the address in this request's form, as it was typed. The recipient and phone number
 /// default to those of `user`.
@@ -34,6 +41,30 @@ pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
 /// Returns the address in the submitted form, and fails if it lacks a field that its country
 /// requires. A form without a country, such as that of release 0.1.0, is checked only by the API.
 pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
+    missing_fields(v).finish(v).map(|()| entered(v, None))
+}
+
+/// Returns the address in the submitted form like [`complete`], but first asks the buyer about an implausible
+/// one: it fails with the doubts as errors. Sending the same address again keeps it.
+pub(super) fn confirmed(v: &Visit) -> Result<DeliveryAddress, PageError> {
+    let (address, mut errors) = (entered(v, None), missing_fields(v));
+    if v.form_value(QUESTIONED) != fingerprint(&address) {
+        let country = v.locale.country(v.form_value("country"));
+        for doubt in doubts(&address) {
+            match doubt {
+                Doubt::HouseNumber => errors.add("line1", text!(v, "address-doubt-house-number")),
+                Doubt::Postcode => errors.add(
+                    "postcode",
+                    text!(v, "address-doubt-postcode", country = country.as_str()),
+                ),
+            }
+        }
+    }
+    errors.finish_as(&text!(v, "address-doubt-title")).map(|()| address)
+}
+
+/// Returns an error for each field that the submitted address lacks although its country requires it.
+fn missing_fields(v: &Visit) -> Errors {
     let mut errors = Errors::default();
     if let Ok(country) = v.form_value("country").parse::<Country>() {
         for name in required_fields(country).into_iter().filter(|it| v.form_value(it).is_empty()) {
@@ -41,7 +72,13 @@ pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
             errors.add(name, text!(v, "field-required-in-country", country = country));
         }
     }
-    errors.finish(v).map(|()| entered(v, None))
+    errors
+}
+
+/// Hashes the parts of an address that can raise a doubt.
+fn fingerprint(address: &DeliveryAddress) -> String {
+    let parts = json!([address.country, address.postcode, address.line1, address.line2]);
+    format!("{:x}", xxh3_64(parts.to_string().as_bytes()))
 }
 
 /// Fills an account's missing name and phone number from an address. Nothing depends on this, so an
@@ -117,5 +154,9 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
         }
         (by_country("region", address.region.as_deref(), "address-level1"))
         (phone(v, &address.phone, v.shop.details.phone_required))
+        @if v.method() == Method::POST && !doubts(address).is_empty() {
+            (hidden(QUESTIONED, &fingerprint(address)))
+            p.waiting { (text!(v, "address-doubt-keep")) }
+        }
     }
 }

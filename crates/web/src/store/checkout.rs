@@ -46,7 +46,14 @@ const RETURNED_TO: &str = "returned_to";
 /// Renders the available ways to pay for an order: a button per provider, and the bank transfer
 /// option. Without any, shows the seller's contact details. If a method has its own payment page,
 /// the order becomes binding there and not with this button.
-pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
+///
+/// If the page already `shows_transfer`, the providers are only the other way to pay, and get quiet buttons.
+pub(super) fn choices(
+    v: &Visit,
+    order: &OrderBody,
+    methods: &[MethodBody],
+    shows_transfer: bool,
+) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
         methods.iter().any(|it| it.available && it.provider.as_str() == name)
@@ -58,7 +65,7 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
                 (form::key()) (hidden("provider", provider)) (hidden("token", token))
                 (hidden("total", &order.total.amount.to_string()))
                 (hidden("next", &format!("/orders/{}", order.id)))
-                button.big.quiet[token == "declined"] data-binding[token == "ok" && binding::is_due(order)] { (label) }
+                button.big.quiet[shows_transfer || token == "declined"] data-binding[token == "ok" && binding::is_due(order)] { (label) }
             }
         }
     };
@@ -95,8 +102,7 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
         @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
         @if is_suspended { p.waiting { (text!(v, "checkout-suspended")) } }
         @match transfer {
-            // A buyer who has chosen the transfer needs the bank details first.
-            Some(transfer) if order.committed_at.is_some() => { (transfer) (providers) },
+            _ if shows_transfer => { @if has_provider { p.hint { (text!(v, "checkout-or-pay-online")) } } (providers) },
             Some(transfer) => { (providers) (transfer) },
             None if has_provider || is_suspended => (providers),
             None => {
@@ -193,7 +199,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         let total =
             payment.external.as_ref().and_then(|it| it.total.as_ref()).unwrap_or(&order.total);
         let body = html! {
-            div.narrow {
+            div.narrow.unpaid {
                 h1 { (money(v, total)) }
                 (progress)
                 (summary::table(v, &order))
@@ -215,7 +221,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     };
     let name = &checkout.order_name;
     let body = html! {
-        div.narrow {
+        div.narrow.unpaid {
             h1 { (money(v, &order.total)) }
             (progress)
             (summary::table(v, &order))

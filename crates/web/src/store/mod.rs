@@ -2,6 +2,7 @@
 
 pub(crate) mod access_code;
 mod account;
+mod address_check;
 pub(crate) mod address_form;
 mod binding;
 mod buy;
@@ -20,11 +21,13 @@ pub(crate) mod loser;
 mod name;
 mod order;
 mod payment_pass;
+mod place;
 mod polling;
 mod product;
 mod reminder;
 mod room;
 mod shipping;
+pub(crate) mod slip;
 mod terms;
 mod transfer;
 pub(crate) mod unfinished;
@@ -86,6 +89,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["orders", id, step]) => steps::take(v, id, Step::named(step)?).await,
         (true, ["places"]) => click::follow(v, waitlist::join(v).await).await,
         (false, ["places", id]) => room::show(v, id).await,
+        (false, ["places", id, "confirmation"]) => place::confirmation(v, id).await,
         (false, ["places", id, "check"]) => draw_check::own(v, id).await,
         (false, ["places", id, "receipt"]) => room::receipt(v, id).await,
         (true, ["places", id, "change"]) => room::change(v, id).await,

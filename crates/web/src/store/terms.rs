@@ -14,11 +14,20 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
-/// Renders a product's terms: its pre-order date, whether it can be returned, and any limit on
-/// canceling.
-pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
+/// Renders the terms of a product, in `sale` if it is given: its pre-order date, whether it can be returned, and
+/// any limit on canceling.
+pub(super) fn of_product(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
+    html! { (first_day(v, product, sale)) (returns(v, product)) }
+}
+
+/// Renders the first day of shipping of a pre-order, in `sale` if it is given.
+pub(super) fn first_day(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
+    html! { @if let Some(date) = product.ships_from_in(sale) { (pre_order(v, date, product.no_shipping)) } }
+}
+
+/// Renders whether a product can be returned, and any limit on canceling.
+pub(super) fn returns(v: &Visit, product: &ProductBody) -> Markup {
     html! {
-        @if let Some(date) = &product.ships_from { (pre_order(v, date, product.no_shipping)) }
         @if product.returnable { span.term { (text!(v, "terms-returnable")) } }
         @else { (final_sale(v)) }
         (cancellation(v, product.no_shipping && !product.returnable, product.cancel_until.as_deref()))
@@ -126,7 +135,7 @@ fn current(
             @if let Some(at) = &sale.closes_at { span.term { (word(v, "closes_at")) ": " (time(v, at)) } }
         }
         span.term { (text!(v, "conditions-turn", time = v.locale.span(seconds))) }
-        (of_product(v, product))
+        (of_product(v, product, sale))
     }
 }
 

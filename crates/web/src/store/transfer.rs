@@ -1,9 +1,11 @@
 //! Paying by bank transfer. The bank details are shown only once the order binds its buyer.
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderAction;
 use firstcome_i18n::text;
+use firstcome_input::iban;
 use maud::{Markup, html};
 
 use super::binding;
@@ -18,10 +20,9 @@ use crate::words::{SLOT, fill};
 /// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other
 /// way to pay. A reservation gets no bank details yet, only the button that commits to a transfer
 /// if `is_alone`, or else a link to the transfer page. Other orders get the bank details, in a
-/// collapsible section unless `is_alone`.
+/// collapsible section unless `is_alone`. It is not for an order that has [`awaited`] details.
 pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
     let title = text!(v, "checkout-transfer");
-    let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
     html! {
         @match (order.reservation, is_alone) {
             (true, true) => (last_step(v, order, &url::order(&order.id))),
@@ -29,9 +30,21 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
                 a.button.big.quiet href=(path(&order.id)) { (text!(v, "checkout-to-transfer")) }
             },
             (false, true) => { h2 { (title) } (bank_details(v, order, instructions)) },
-            (false, false) => details open[is_chosen] { summary { (title) } (bank_details(v, order, instructions)) },
+            (false, false) => details { summary { (title) } (bank_details(v, order, instructions)) },
         }
     }
+}
+
+/// Renders the bank details of an unpaid order whose buyer has chosen to pay by transfer, or has paid a part.
+/// They are what the buyer needs next, so they go at the top of the page. Returns `None` for other orders.
+pub(super) fn awaited(v: &Visit, order: &OrderBody) -> Option<Markup> {
+    let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
+    let instructions = v.shop.details.payment_instructions.as_ref();
+    let instructions =
+        instructions.filter(|_| is_chosen && !order.reservation && !order.external)?;
+    Some(
+        html! { section.transfer { h2 { (text!(v, "checkout-transfer")) } (bank_details(v, order, instructions)) } },
+    )
 }
 
 /// Shows the page on which a buyer commits to paying by bank transfer. Redirects to the order
@@ -44,7 +57,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let (title, progress) = (text!(v, "checkout-transfer"), progress::section(v, &order).await);
     let body = html! {
-        div.narrow {
+        div.narrow.unpaid {
             h1 { (title) }
             (progress)
             @if v.query_param("changed").is_some() { p.refused role="alert" { (text!(v, "checkout-total-changed")) } }
@@ -74,17 +87,38 @@ fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     }
 }
 
-/// Renders the shop's bank transfer instructions, the amount due and the payment reference.
+/// Renders what a bank's form asks for, each with a button that copies it: any IBAN in the shop's instructions,
+/// the amount due and the payment reference. The instructions follow in full.
 fn bank_details(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
+    let row = |label: &str, shown: &str, copied: &str| {
+        html! { div { dt { (label) } dd {
+            (shown)
+            button.quiet type="button" data-scripted hidden data-copy-text=(copied) data-done=(text!(v, "checkout-copied"))
+                aria-label=(text!(v, "checkout-copy-this", what = label)) { (text!(v, "checkout-copy")) }
+        } } }
+    };
+    let (label, due) = match &order.payment.missing {
+        Some(missing) => (text!(v, "order-missing"), missing),
+        None => (text!(v, "order-total"), &order.total),
+    };
     html! {
-        p.instructions { (instructions) }
-        dl.facts {
-            @match &order.payment.missing {
-                Some(missing) => div { dt { (text!(v, "order-missing")) } dd { (money(v, missing)) } },
-                None => div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } },
-            }
-            div { dt { (text!(v, "checkout-reference")) } dd { (order.name()) } }
+        dl.facts.copies {
+            @for iban in iban::find_all(instructions) { (row("IBAN", &iban::grouped(&iban), &iban)) }
+            (row(&label, &money(v, due), &plain_amount(v, due)))
+            (row(&text!(v, "checkout-reference"), order.name(), order.name()))
         }
+        p.instructions { (instructions) }
         p.hint { (text!(v, "checkout-transfer-hint")) }
     }
+}
+
+/// Formats an amount for a bank's form: with the visitor's decimal separator, but without a currency or groups of
+/// thousands.
+fn plain_amount(v: &Visit, money: &MoneyBody) -> String {
+    let text = v.locale.amount(money.amount, money.exponent());
+    let (whole, fraction) = text
+        .rfind(|c: char| !c.is_ascii_digit())
+        .filter(|_| money.exponent() > 0)
+        .map_or((&*text, ""), |at| text.split_at(at));
+    whole.chars().filter(char::is_ascii_digit).chain(fraction.chars()).collect()
 }

@@ -51,7 +51,7 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
         Ok(entry) if entry.draw.is_some() || !room.is_empty() => {
             return Ok(Page::Redirect(url::place(&entry.id)));
         }
-        Ok(_) => return Ok(Page::Redirect("/account#places".to_owned())),
+        Ok(entry) => return Ok(Page::Redirect(format!("{}/confirmation", url::place(&entry.id)))),
         Err(error) => error,
     };
     match error.code() {

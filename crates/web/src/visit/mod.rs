@@ -131,6 +131,28 @@ impl Visit {
         })
     }
 
+    /// Returns a copy of the visit for rendering a part of its page in another language. The copy has neither
+    /// the form nor the session, and makes no API calls.
+    pub(super) fn in_language(&self, locale: Locale) -> Self {
+        Self {
+            host: Arc::clone(&self.host),
+            priority: None,
+            is_resumed: false,
+            is_caught_up: AtomicBool::new(false),
+            shop: Arc::clone(&self.shop),
+            role: self.role,
+            peer: None,
+            method: Method::GET,
+            uri: self.uri.clone(),
+            headers: HeaderMap::new(),
+            form: Form::default(),
+            errors: OnceLock::new(),
+            upload: Mutex::default(),
+            locale,
+            cookies: Mutex::default(),
+        }
+    }
+
     /// Returns whether an API operation is available at the shop's feature level, and the visitor's
     /// role may use it.
     pub(super) fn offers(&self, operation: &Operation) -> bool {

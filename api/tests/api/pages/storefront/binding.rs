@@ -352,11 +352,7 @@ async fn a_buyer_commits_only_to_the_total_that_they_saw() {
     Mail(confirmation).says(&["Delivery address", "Delivery time: 2 to 4 days"]);
 
     ann.open(&order).await;
-    ann.submit(
-        &address,
-        &BERLIN.map(|(name, value)| (name, if name == "country" { "AT" } else { value })),
-    )
-    .await;
+    ann.submit(&address, &super::VIENNA).await;
     ann.browser.lacks(IBAN);
     ann.browser.shows("Please check it, and order again.");
     Mail(ann.mails().await).says(&["This replaces our earlier mail", "This is only a reservation"]);

@@ -180,5 +180,5 @@ async fn an_access_code_survives_a_refusal_and_is_in_no_shared_page() {
     ann.shows("This code does not work");
     ann.shows("value=\"7K3M-Q9XD-2HRT-B8W&lt;\"");
     ann.submit("/orders", &[("access_code", &code.to_lowercase())]).await;
-    ann.shows("You got it.");
+    ann.shows("Reserved for you.");
 }

@@ -8,6 +8,7 @@ mod detours;
 mod draw;
 mod links;
 mod look;
+mod next_step;
 mod profile;
 mod reminders;
 mod shipping;
@@ -26,6 +27,15 @@ const BERLIN: [(&str, &str); 6] = [
     ("postcode", "10119"),
     ("city", "Berlin"),
     ("country", "DE"),
+];
+
+const VIENNA: [(&str, &str); 6] = [
+    ("recipient", "Ann"),
+    ("phone", "030-1234567"),
+    ("line1", "Ring 1"),
+    ("postcode", "1010"),
+    ("city", "Wien"),
+    ("country", "AT"),
 ];
 
 fn eur(amount: i64) -> Value {

@@ -59,7 +59,9 @@ async fn an_address_has_what_its_country_requires_and_must_be_served() {
     let mut browser = Browser::of_customer(&site, 1);
     browser.open(&path(&runner(&site, 1, json!({})).await, "/products", "")).await;
     browser.submit("/orders", &[]).await;
-    for text in ["You got it.", "this country: United States", "value=\"DE\" selected", "Austria"] {
+    for text in
+        ["Reserved for you.", "this country: United States", "value=\"DE\" selected", "Austria"]
+    {
         browser.shows(text);
     }
     browser.lacks("France");
@@ -98,7 +100,7 @@ async fn only_the_total_that_was_shown_is_paid_and_the_receipt_has_it_all() {
     browser.submit(&address, &BERLIN).await;
     tab.open(&receipt).await;
     assert_eq!(tab.path, order, "nothing is paid yet");
-    tab.submit(&address, &[&BERLIN[..5], &[("country", "AT")]].concat()).await;
+    tab.submit(&address, &super::VIENNA).await;
     browser.submit(&payments, &[]).await;
     browser.shows("The total has changed");
     browser.submit(&payments, &[]).await;

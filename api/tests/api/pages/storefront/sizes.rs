@@ -105,7 +105,7 @@ async fn the_page_before_the_opening_says_what_is_missing_and_keeps_the_size() {
     browser.shows("You are logged in");
     let account = browser.after("data-step=\"address\"><a href=\"");
     browser.open(account.trim_end_matches("#address")).await;
-    browser.submit("/account/addresses", &[&BERLIN[..5], &[("country", "AT")]].concat()).await;
+    browser.submit("/account/addresses", &super::VIENNA).await;
     for text in ["Your address is saved", ">Size: 43<", "Shipping (Austria)", "€129.90"] {
         browser.shows(text);
     }

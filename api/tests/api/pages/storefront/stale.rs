@@ -117,7 +117,7 @@ async fn a_refused_buy_form_comes_back_as_it_was_filled_in() {
     ann.shows(&format!("value=\"{}\" required checked", sizes[0]));
     ann.shows("<option value=\"2\" selected>");
     ann.submit("/orders", &[("target", &sizes[2]), ("quantity", "2")]).await;
-    ann.shows("You got it.");
+    ann.shows("Reserved for you.");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -7,7 +7,7 @@ use firstcome_api_types::operation::Operation;
 
 use crate::console::admission;
 use crate::console::field::Kind::{
-    Flag, Number, NumberOr, OneOf, Pick, Price, Text, Time, VariantOptions,
+    Date, Flag, Number, NumberOr, OneOf, Pick, Price, Text, Time, VariantOptions,
 };
 use crate::console::field::{DISCLOSURE, Field, IMAGES, PRODUCT_DETAILS, ROLES};
 
@@ -23,7 +23,9 @@ pub(super) const SALE: &[Field] = &[
     Field("per_customer_limit", Number),
     Field("waitlist", Flag),
     DISCLOSURE,
+    SHIPS_FROM,
 ];
+pub(super) const SHIPS_FROM: Field = Field("ships_from", Date);
 pub(super) const PRICE: Field = Field("price", Price);
 pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
 const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];

@@ -12,7 +12,7 @@ use firstcome_api_types::operation::Operation;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::words::{Availability, UserStatus};
+use firstcome_api_types::words::{Availability, SaleState, UserStatus};
 use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 
 use self::list::GROUPS;
 pub(super) use self::list::fields;
-use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, VARIANT};
+use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, SHIPS_FROM, VARIANT};
 use self::reach::Subject;
 use super::field::Kind::{Number, Time};
 use super::field::shown::{self, SHOWN, was_shown};
@@ -97,6 +97,12 @@ fn of_sale(
     is_entered: bool,
     all: &[Field],
 ) -> (Vec<Field>, Option<String>) {
+    if sale.state == SaleState::Closed
+        && sale.parent_id.is_none()
+        && v.shop.level.has(Feature::NextDrop)
+    {
+        return (vec![SHIPS_FROM], Some(text!(v, "console-sale-closed-note")));
+    }
     let corrects = v.shop.level.has(Feature::SaleCorrections);
     let is_price_fixed = consequence::has_opened(sale) && !(corrects && sale.paused);
     let mut fields = all.to_vec();

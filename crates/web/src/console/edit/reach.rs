@@ -6,15 +6,19 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::Availability;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use serde_json::{Map, Value};
 
 use crate::console::{audience, consequence, if_allowed, stock};
 use crate::error::PageError;
+use crate::format::number;
 use crate::visit::Visit;
 
-const SALE_TERMS: [&str; 5] =
-    ["price", "per_customer_limit", "pay_within_seconds", "opens_at", "closes_at"];
+const SALE_TERMS: [&str; 6] =
+    ["price", "per_customer_limit", "pay_within_seconds", "opens_at", "closes_at", "ships_from"];
+/// What the holders of a reminder hear about.
+const PLAN: [&str; 4] = ["price", "opens_at", "opening", "ships_from"];
 const PRODUCT_TERMS: [&str; 4] = ["ships_from", "no_shipping", "returnable", "cancel_until"];
 
 /// The body of the request that makes an edit.
@@ -65,6 +69,16 @@ async fn of_sale(
     if SALE_TERMS.into_iter().any(has) {
         notes.push(consequence::line_mail(v, audience::waiting(&sale.stock)));
     }
+    if has("ships_from") {
+        let people = if_allowed(v, op::get_sale_audience(&sale.id)).await?.unwrap_or_default();
+        notes.push(consequence::new_date(v, people.unshipped_orders));
+    }
+    let is_told = PLAN.into_iter().any(has)
+        && !consequence::has_opened(sale)
+        && v.shop.level.has(Feature::LineNews);
+    let holders = sale.reminders.filter(|count| is_told && *count > 0);
+    notes
+        .push(holders.map(|count| text!(v, "console-notice-reminders", number = number(v, count))));
     Ok(notes.into_iter().flatten().collect())
 }
 

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use firstcome_api_types::file::{ProductFile, ShipmentFile};
-use firstcome_api_types::import::{ImportBody, ImportedFile, MAPPING_HINT};
+use firstcome_api_types::import::{ImportBody, ImportedFile, MAPPING_HINT, UNREAD_VALUES};
 use firstcome_api_types::op;
 use firstcome_i18n::text;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
@@ -202,7 +202,12 @@ fn carried(file: &[u8]) -> Markup {
 fn notes(v: &Visit, done: &ImportBody) -> Markup {
     let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
     let rows = notes.clone().map(|note| {
-        let text = lookup(v, &format!("import-note-{}", note.code));
+        let text = if note.code == UNREAD_VALUES {
+            let values: Vec<_> = note.values.iter().map(|it| format!("“{it}”")).collect();
+            Some(text!(v, "console-import-unread-values", values = values.join(", ")))
+        } else {
+            lookup(v, &format!("import-note-{}", note.code))
+        };
         let title = note.column.as_ref().map(|it| format!("“{it}”: ")).unwrap_or_default();
         [cell(note.line_ranges()), cell(text.map_or_else(|| note.detail.clone(), |it| title + &it))]
     });

@@ -2,13 +2,14 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
 use firstcome_input::flag;
 use http::Method;
 use maud::{Markup, html};
 
-use super::plan::{PAY_SECONDS, PAY_UNIT, PAY_WITHIN, can_hide, draw_seconds};
-use super::{grid, stocked};
+use super::plan::{PAY_SECONDS, PAY_UNIT, PAY_WITHIN, SHIPS_FROM, defaults};
+use super::{grid, repeat, stocked};
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{DISCLOSURE, Field, IMAGES};
 use crate::console::{admission, colours, consequence, pictures, stock};
@@ -17,18 +18,31 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{assets, url};
 
-/// Renders the "New drop" form with default values, for `product` or else for a new product. `now`
-/// is the current time in RFC 3339, at which the sale opens if no opening time is entered.
-pub(super) fn empty(v: &Visit, product: Option<&ProductBody>, now: &str) -> Markup {
-    let value = |name: &str| match name {
+/// Renders the "New drop" form for `product` or else for a new product, with the terms of the sale `last` or
+/// else with default values. `now` is the current time in RFC 3339, at which the sale opens if no opening time
+/// is entered.
+pub(super) fn empty(
+    v: &Visit,
+    product: Option<&ProductBody>,
+    last: Option<&SaleBody>,
+    now: &str,
+) -> Markup {
+    let default = |name: &str| match name {
         "now" => now.to_owned(),
         "title" => product.map(|it| it.name.clone()).unwrap_or_default(),
-        "units" => product.map(|it| stock::total(it).available.to_string()).unwrap_or_default(),
+        "units" => {
+            product.map(|it| stocked::proposed(stock::total(it).available)).unwrap_or_default()
+        }
         "per_customer_limit" => "1".to_owned(),
-        "sale_only" => "true".to_owned(),
+        "sale_only" => defaults(v, false).sale_only.to_string(),
         _ => grid::default_name(v, name).unwrap_or_default(),
     };
-    Form { v, product, value: &value }.render(&new_key())
+    let value =
+        |name: &str| last.and_then(|it| repeat::copied(it, name)).unwrap_or_else(|| default(name));
+    html! {
+        @if let Some(last) = last { p.hint { (text!(v, "drop-copied", title = &last.title)) } }
+        (Form { v, product, value: &value }.render(&new_key()))
+    }
 }
 
 /// Renders the form for a new drop again, filled with the submitted values. `key` is its
@@ -152,48 +166,55 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the inputs for the sale's units. A new product gets a grid of new variants and a
-    /// single count. An existing product gets the grid if that was submitted. It also gets it in a
-    /// form not yet submitted, if it is unused, has no variants and `has_flags` holds. Otherwise it
-    /// gets a single count, or one for each variant with any picture fields that are offered for
-    /// its colours.
+    /// Renders the inputs for the sale's units. A new product gets a grid of new variants and a single count.
+    /// So does an existing one that has never had units or variants, or whose grid was submitted. Any other gets
+    /// a single count, or one for each variant.
     fn units(&self) -> Markup {
         let v = self.v;
         let plain = |label: String| {
             html! { div.fields { div.field { label { span { (label) } (count_input(v, "units", &(self.value)("units"))) } } } }
         };
-        let Some(product) = self.product else {
-            return html! { (grid::inputs(v, self.value)) (plain(text!(v, "console-drop-units-without-sizes"))) };
-        };
+        let new_ones = || html! { (grid::inputs(v, self.value)) (plain(text!(v, "console-drop-units-without-sizes"))) };
+        let Some(product) = self.product else { return new_ones() };
         let is_unused =
             product.variants.is_empty() && stock::is_unused(product) && self.has_flags();
         html! {
             @if grid::is_sent(v) || (is_unused && v.method() != Method::POST) {
-                p { (text!(v, "drop-product-without-units")) }
-                (grid::inputs(v, self.value)) (error(v, "units"))
+                (new_ones())
             } @else if product.variants.is_empty() {
-                (self.restock_hint(product))
-                (plain(format!("{} ({})", word(v, "units"), text!(v, "drop-up-to", left = stock::total(product).available))))
+                (self.stock_notes(product))
+                (plain(format!("{} ({})", word(v, "units"), stocked::in_stock(v, stock::total(product).available))))
             } @else {
-                (self.restock_hint(product))
+                (self.stock_notes(product))
                 (stocked::inputs(v, product)) (error(v, "units"))
-                @if colours::is_offered(v, product) { (colours::inputs(v, product)) }
+                // New pictures would show at once on a public product, even if its drop is a draft.
+                @if product.draft && colours::is_offered(v, product) { (colours::inputs(v, product)) }
             }
         }
     }
 
-    /// Renders a hint with a link for adding stock, if the product has no available units.
-    fn restock_hint(&self, product: &ProductBody) -> Markup {
-        html! { @if stock::total(product).available == 0 {
-            p.waiting {
-                (text!(self.v, "drop-no-stock")) " "
-                a href={ "/console/products/" (product.id) } { (text!(self.v, "drop-add-stock")) }
+    /// Renders where the sale's units come from, and which units other sales still hold.
+    fn stock_notes(&self, product: &ProductBody) -> Markup {
+        let v = self.v;
+        html! {
+            @if stocked::can_restock(v) { p.hint { (text!(v, "drop-new-units")) } }
+            @else if stock::total(product).available == 0 {
+                p.waiting {
+                    (text!(v, "drop-no-stock")) " "
+                    a href={ "/console/products/" (product.id) } { (text!(v, "drop-add-stock")) }
+                }
             }
-        } }
+            @for sale in product.sales.iter().flatten() {
+                @let left = sale.stock.numbers.unwrap_or_default().available;
+                @if left > 0 {
+                    p.waiting { a href={ "/console/sales/" (sale.id) } { (sale.title) } ": " (text!(v, "drop-units-elsewhere", count = left)) }
+                }
+            }
+        }
     }
 
-    /// Renders the sale's opening time and per-customer limit, plus title and price for an existing
-    /// product.
+    /// Renders the sale's opening time, per-customer limit and first day of shipping, plus title and price for an
+    /// existing product.
     fn sale(&self) -> Markup {
         html! {
             @if self.product.is_some() { p.hint { (text!(self.v, "console-action-create-sale-note")) } }
@@ -201,6 +222,10 @@ impl Form<'_> {
                 @if self.product.is_some() { (self.input(Field("title", Text), false)) (self.input(Field("price", Price), false)) }
                 (self.input(Field("opens_at", Time), false))
                 (self.input(Field("per_customer_limit", Number), true))
+                @if self.v.shop.offers_field(op::create_sale::OPERATION, SHIPS_FROM.0) { (self.input(SHIPS_FROM, false)) }
+            }
+            @if let Some(day) = self.product.and_then(|it| it.ships_from.as_deref()) {
+                p.hint { (text!(self.v, "drop-product-ships-from", date = self.v.locale.calendar_date(day))) }
             }
         }
     }
@@ -210,33 +235,50 @@ impl Form<'_> {
     /// accepts.
     fn admission(&self) -> Markup {
         let v = self.v;
+        // Terms that were copied from the last sale must not apply unseen.
+        let is_unusual = |name: &&str| {
+            !["", "false", "default", "open", "exact"].contains(&(self.value)(name).as_str())
+        };
+        let folded = [
+            PAY_WITHIN.0,
+            PAY_SECONDS.0,
+            DISCLOSURE.0,
+            "waitlist",
+            "admit_per_second",
+            "limit_by",
+            "access",
+        ];
+        let draw_seconds =
+            defaults(v, true).pay_within_seconds.unwrap_or(v.shop.pay_within_seconds);
         html! {
-            div.fields { (admission::inputs(v, true)) }
-            details open[v.method() == Method::POST] {
+            div.fields { (admission::inputs(v, true, self.value)) }
+            details open[v.method() == Method::POST || folded.iter().any(is_unusual)] {
                 summary { (text!(v, "console-drop-more")) }
-                div.fields { (admission::inputs(v, false)) (self.input(Field("closes_at", Time), false)) (self.input(DISCLOSURE, false)) }
+                div.fields { (admission::inputs(v, false, self.value)) (self.input(Field("closes_at", Time), false)) (self.input(DISCLOSURE, false)) }
                 div.fields {
-                    @if v.optional_form_value(PAY_SECONDS.0).is_some() { (self.input(PAY_SECONDS, false)) }
+                    @if !(self.value)(PAY_SECONDS.0).is_empty() { (self.input(PAY_SECONDS, false)) }
                     @else { (self.input(PAY_WITHIN, false)) (self.input(PAY_UNIT, false)) }
                 }
-                p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
+                p.hint { (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds))) }
                 (self.checkbox("waitlist", &text!(v, "console-drop-waitlist-hint")))
                 @if self.product.is_none() { (self.checkbox("sale_only", &word(v, "hint.sale_only"))) }
             }
-            @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
+            @if let Some(note) = consequence::transfer_time(v, None).filter(|_| (self.value)(PAY_WITHIN.0).is_empty()) { p.waiting { (note) } }
         }
     }
 
-    /// Renders the publish button, and a "save draft" button if the product can be a draft. The
+    /// Renders the publish button, and a "save draft" button if the product or the sale can be a draft. The
     /// draft button comes first, so that pressing Enter in a field saves instead of publishing. It
     /// posts to the path `action`.
     fn buttons(&self, action: &str) -> Markup {
         let v = self.v;
-        let can_save = self.has_flags() && self.product.is_none_or(can_hide);
+        let is_public = self.product.is_some_and(|it| !it.draft);
+        let can_save = if is_public {
+            v.shop.offers_field(op::create_sale::OPERATION, "draft")
+        } else {
+            self.has_flags()
+        };
         html! {
-            @if self.has_flags() && self.product.is_some_and(|it| !it.draft) {
-                p.hint { @if can_save { (text!(v, "drop-draft-hides-product")) } @else { (text!(v, "drop-draft-impossible")) } }
-            }
             div.steps {
                 @if can_save { button.quiet formaction=(action) name="draft" value="true" { (text!(v, "drop-save-draft")) } }
                 button name=[self.has_flags().then_some("draft")] value="false" { (text!(v, "drop-publish")) }

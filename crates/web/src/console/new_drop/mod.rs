@@ -7,6 +7,7 @@
 mod form;
 mod grid;
 mod plan;
+mod repeat;
 mod stocked;
 
 use firstcome_api_types::code::Code;
@@ -32,7 +33,7 @@ use crate::visit::Visit;
 
 /// Returns the drop form's fields that correspond to fields of the API's request for a new sale.
 pub(super) fn fields() -> Vec<Field> {
-    let names = "product_id title units price opens_at closes_at per_customer_limit waitlist";
+    let names = "product_id title units price opens_at closes_at per_customer_limit waitlist ships_from draft restock";
     let given = names.split(' ').map(|name| Field(name, Kind::Given));
     let others = [&[PAY_SECONDS, DISCLOSURE], admission::OPENING, admission::TERMS].concat();
     given.chain(others).collect()
@@ -60,7 +61,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let TimeBody { now, .. } = v.send(op::get_time()).await?;
     let body = if let Some(id) = v.query_param("product_id") {
-        form::empty(v, Some(&v.send(op::get_product(&id)).await?), &now)
+        let product = v.send(op::get_product(&id)).await?;
+        form::empty(v, Some(&product), repeat::last_sale(v, &product).await?.as_ref(), &now)
     } else {
         if v.path().starts_with("/console/drops") {
             // This path promises a new product, and the request is refused where there can be none.
@@ -69,7 +71,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         let products = v.send(op::list_products().query("limit", 100)).await?.data;
         html! {
             @if !products.is_empty() { (form::chooser(v, &products)) }
-            @if can_create_products(v) { (form::empty(v, None, &now)) }
+            @if can_create_products(v) { (form::empty(v, None, None, &now)) }
             @else { p { a href="/console/products" { (text!(v, "console-catalogue-start-with-product")) } } }
         }
     };
@@ -136,16 +138,14 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
         problem.body.code = Code::IdempotencyKeyReused;
         return Err(PageError::Refused(Box::new(problem)));
     }
-    if !is_new && !has_sale {
-        // Buyers must not see a draft's sale or be able to order new stock, even for a moment.
-        let is_stocked = matches!(plan.units, Units::New(_));
-        let draft = plan.draft.filter(|is_draft| *is_draft);
-        set_flags(v, &product, version, draft, plan.sale_only && is_stocked).await?;
+    if !is_new && !has_sale && !plan.restocks && matches!(plan.units, Units::New(_)) {
+        // The new variants are created with their units, which buyers must not get, even for a moment.
+        set_flags(v, &product, version, None, plan.sale_only).await?;
     }
     let variants = match &plan.units {
         Units::Plain(_) => Vec::new(),
         Units::Stocked(variants) => variants.clone(),
-        Units::New(cells) => create_variants(v, &product, cells, is_new).await?,
+        Units::New(cells) => create_variants(v, &product, cells, (is_new, plan.restocks)).await?,
     };
     colours::save(v, &plan.pictures).await?;
     let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
@@ -154,7 +154,7 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     // The product may have been changed after the sale was created: by an earlier attempt, or by
     // somebody whose change a resubmitted form must not undo.
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
-    if product.revision <= sale.revision {
+    if product.revision <= sale.revision && !sale.draft {
         match set_flags(v, &product, version, plan.draft, plan.sale_only).await {
             Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => {}
             done => done?,
@@ -163,15 +163,15 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     Ok(sale)
 }
 
-/// Creates a variant of `product` with stock and pictures for each cell, and returns their ids with
-/// the cells' units. Unless this form created the product (`is_new`), an existing variant with the
+/// Creates a variant of `product` with pictures for each cell, and returns their ids with the cells' units. A
+/// variant gets those units as its stock, unless the sale `restocks`. Unless this form created the product (`is_new`), an existing variant with the
 /// same options is reused, and keeps its own stock and pictures. Pauses before each request to stay
 /// within the rate limit. A failure leaves the variants already created.
 async fn create_variants(
     v: &Visit,
     product: &ProductBody,
     cells: &[Cell],
-    is_new: bool,
+    (is_new, restocks): (bool, bool),
 ) -> Result<Vec<(String, u64)>, PageError> {
     let mut variants = Vec::new();
     for (position, Cell { options, units, images }) in cells.iter().enumerate() {
@@ -184,7 +184,7 @@ async fn create_variants(
         let variant = NewProduct {
             parent_id: Some(product.id.clone()),
             options: Some(options.clone()),
-            stock: *units,
+            stock: if restocks { 0 } else { *units },
             images: images.clone(),
             ..NewProduct::default()
         };

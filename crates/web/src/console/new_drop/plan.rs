@@ -5,6 +5,7 @@ use firstcome_api_types::product::{NewProduct, ProductBody};
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_domain::Millis;
+use firstcome_domain::sale::advice::SafeDefaults;
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::value::{
     DESCRIPTION_CHARS_MAX, LINE_QUANTITY_MAX, NAME_CHARS_MAX, STOCK_QUANTITY_MAX, TITLE_CHARS_MAX,
@@ -15,7 +16,7 @@ use serde_json::{Map, Value, json};
 use super::grid::{self, Cell};
 use super::stocked;
 use crate::console::field::{DISCLOSURE, Field, IMAGES, Kind};
-use crate::console::{admission, colours, decimal, local_time, pictures, stock};
+use crate::console::{admission, colours, decimal, local_time, pictures};
 use crate::error::PageError;
 use crate::form::{Errors, clean, count, flag};
 use crate::visit::Visit;
@@ -26,13 +27,16 @@ const NEW_OPENED_AGO_MAX_MS: i64 = 60_000;
 const OPENED_AGO_MAX_MS: i64 = 86_400_000;
 /// Further ahead than five years is a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
-/// A draw's winners may be offline: half a day gives them time to sleep and read their mail.
-const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * 3600;
 
 pub(super) const PAY_WITHIN: Field = Field("pay_within", Kind::Number);
-pub(super) const PAY_UNIT: Field = Field("pay_unit", Kind::Pick(&["minutes", "hours"]));
+pub(super) const PAY_UNIT: Field = Field("pay_unit", Kind::Pick(&["minutes", "hours", "days"]));
+/// The choices of [`PAY_UNIT`], each with its length in seconds.
+pub(super) const PAY_UNITS: [(&str, i64); 3] =
+    [("minutes", 60), ("hours", 3_600), ("days", 86_400)];
 /// A form may send this in place of the two above.
 pub(super) const PAY_SECONDS: Field = Field("pay_within_seconds", Kind::Number);
+
+pub(super) const SHIPS_FROM: Field = Field("ships_from", Kind::Date);
 
 /// What goes into the sale.
 pub(super) enum Units {
@@ -53,6 +57,7 @@ pub(super) enum Subject {
 }
 
 /// What to create and change.
+#[expect(clippy::struct_excessive_bools, reason = "independent choices in the form")]
 pub(super) struct Plan {
     pub(super) subject: Subject,
     pub(super) units: Units,
@@ -61,6 +66,11 @@ pub(super) struct Plan {
     /// Whether the product ends up as a draft; `None` leaves an existing one as it is.
     pub(super) draft: Option<bool>,
     pub(super) sale_only: bool,
+    /// Whether the sale adds the units that an existing product's stock lacks.
+    pub(super) restocks: bool,
+    /// Whether the sale is a draft, because its product is public and must stay so.
+    is_sale_draft: bool,
+    ships_from: Option<String>,
     title: String,
     /// `None`: the sale follows its product.
     price: Option<MoneyBody>,
@@ -87,11 +97,7 @@ impl Plan {
             .map(|name| errors.check(name, flag(v, name)).flatten());
         let sale_only = sale_only.unwrap_or(false);
         let (subject, units, name) = if let Some(product) = product {
-            let hides = draft == Some(true) && !product.draft;
-            if hides && !can_hide(product) {
-                errors.add("draft", text!(v, "drop-draft-impossible"));
-            }
-            let units = existing_units(v, product, hides, &mut errors);
+            let units = existing_units(v, product, &mut errors);
             (Subject::Existing(product.id.clone()), units, product.name.clone())
         } else {
             let (new, units) = new_product(v, sale_only, &mut errors);
@@ -115,6 +121,7 @@ impl Plan {
         });
         let admission = admission::entered(v, &mut errors);
         let pay_within_seconds = time_to_pay(v, admission.contains_key("opening"), &mut errors);
+        let ships_from = errors.check(SHIPS_FROM.0, SHIPS_FROM.entered(v, None));
         errors.finish(v)?;
         Ok(Self {
             subject,
@@ -122,6 +129,9 @@ impl Plan {
             pictures,
             draft: draft.or_else(|| product.is_none().then_some(false)),
             sale_only,
+            restocks: product.is_some() && stocked::can_restock(v),
+            is_sale_draft: draft == Some(true) && product.is_some_and(|it| !it.draft),
+            ships_from: ships_from.as_ref().and_then(Value::as_str).map(str::to_owned),
             title: title.unwrap_or(name),
             price,
             opens_at,
@@ -153,25 +163,18 @@ impl Plan {
             pay_within_seconds: self.pay_within_seconds,
             disclosure: self.disclosure,
             waitlist: self.waitlist,
-            opening: None,
-            admit_per_second: None,
-            limit_by: None,
-            access: None,
+            ships_from: self.ships_from.clone(),
+            draft: self.is_sale_draft,
+            restock: self.restocks,
             // The times are already checked here, and "now" is when the form was rendered.
             allow_past: true,
+            ..NewSale::default()
         });
         for (name, value) in &self.admission {
             sale[name] = value.clone();
         }
         sale
     }
-}
-
-/// Returns whether a product can be a draft without hiding another sale or a waitlist from its
-/// buyers. That is so if it already is a draft, or if it has no sales and nobody is waiting for it.
-pub(super) fn can_hide(product: &ProductBody) -> bool {
-    let has_sales = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
-    product.draft || (!has_sales && stock::total(product).waiting == 0)
 }
 
 /// Reads the new product and the sale's units from the submitted form. Invalid fields go to
@@ -214,25 +217,26 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
 }
 
 /// Reads the sale's units for an existing product from the submitted form. A submitted grid
-/// describes new variants, so its units are never checked against stock.
+/// describes new variants. Invalid fields go to `errors`.
 ///
-/// Available stock is normally left to the API to check, because a resubmitted form would find its
-/// units gone. If the form also `hides` the product, stock is checked here: hiding happens first,
-/// and a refusal would not undo it. Invalid fields go to `errors`.
-fn existing_units(v: &Visit, product: &ProductBody, hides: bool, errors: &mut Errors) -> Units {
+/// Available stock is left to the API to check, because a resubmitted form would find its units gone.
+fn existing_units(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Units {
+    let plain = v.form_value("units");
     if grid::is_sent(v) {
         let cells = grid::entered(v, errors);
-        if cells.is_none() {
-            errors.add("units", text!(v, "console-new-sale-no-variant"));
+        if cells.is_none() == plain.is_empty() {
+            errors.add("units", text!(v, "console-drop-sizes-or-units"));
         }
-        Units::New(cells.unwrap_or_default())
-    } else if product.variants.is_empty() {
-        let most = if hides { stock::total(product).available } else { STOCK_QUANTITY_MAX };
+        if cells.is_some() || plain.is_empty() {
+            return Units::New(cells.unwrap_or_default());
+        }
+    }
+    if product.variants.is_empty() {
         Units::Plain(
-            errors.check("units", count(v, v.form_value("units"), 0..=most)).unwrap_or_default(),
+            errors.check("units", count(v, plain, 0..=STOCK_QUANTITY_MAX)).unwrap_or_default(),
         )
     } else {
-        Units::Stocked(stocked::entered(v, product, hides, errors))
+        Units::Stocked(stocked::entered(v, product, errors))
     }
 }
 
@@ -273,10 +277,9 @@ fn window(
     (opens_at, closes_at)
 }
 
-/// Returns the default time that draw winners have to pay, in seconds: the shop's setting, but at
-/// least `DRAW_PAY_WITHIN_SECONDS`.
-pub(super) fn draw_seconds(v: &Visit) -> i64 {
-    DRAW_PAY_WITHIN_SECONDS.max(v.shop.pay_within_seconds)
+/// Returns the safe defaults for a sale with or without a draw.
+pub(super) fn defaults(v: &Visit, is_draw: bool) -> SafeDefaults {
+    SafeDefaults::of(is_draw, v.shop.pay_within_seconds)
 }
 
 /// Reads the time to pay from the form, in seconds. If it is blank, a draw gets its default and
@@ -284,10 +287,10 @@ pub(super) fn draw_seconds(v: &Visit) -> i64 {
 fn time_to_pay(v: &Visit, is_draw: bool, errors: &mut Errors) -> Option<i64> {
     let Some(typed) = v.optional_form_value(PAY_WITHIN.0) else {
         let seconds = errors.check(PAY_SECONDS.0, PAY_SECONDS.entered(v, None))?.as_i64();
-        return seconds.or_else(|| is_draw.then(|| draw_seconds(v)));
+        return seconds.or_else(|| defaults(v, is_draw).pay_within_seconds);
     };
     let unit = errors.check(PAY_UNIT.0, PAY_UNIT.entered(v, None))?;
-    let seconds = if unit == "hours" { 3600 } else { 60 };
+    let seconds = PAY_UNITS.into_iter().find(|it| unit == it.0).map_or(60, |it| it.1);
     let most = PAY_WITHIN_MS.end() / 1000 / seconds;
     errors.check(PAY_WITHIN.0, count(v, &typed, 1..=most)).map(|count| count * seconds)
 }

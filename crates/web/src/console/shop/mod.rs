@@ -8,6 +8,7 @@ mod shipping;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::shop::ShopBody;
+use firstcome_domain::sale::advice::TRANSFER_PAY_WITHIN_SECONDS;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
@@ -49,6 +50,7 @@ const REGION: &[Field] = &[
     Field("payment_instructions", Paragraphs),
     Field("delivery_time", Text),
     Field("phone_required", Flag),
+    Field("pickup_instructions", Paragraphs),
 ];
 const SELLER: &[Field] = &[
     Field("seller.legal_name", Text),
@@ -84,10 +86,28 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let line = audience::of_shop(v, |_| true).await?;
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
-        @if let Some(note) = consequence::transfer_time(v, None) { p.waiting { (note) } }
+        (longer_time_to_pay(v).await?)
         (shop_form(v, &shop, &version, line, Some(&[])))
     };
     Ok(titled(&word(v, "shop"), &body))
+}
+
+/// Renders a warning if the time to pay is too short for the shop's bank transfers, with a button that
+/// previews a longer one.
+async fn longer_time_to_pay(v: &Visit) -> Result<Markup, PageError> {
+    let Some(note) = consequence::transfer_time(v, None) else { return Ok(html! {}) };
+    if !v.may(op::update_settings::OPERATION) {
+        return Ok(html! { p.waiting { (note) } });
+    }
+    let (_, version) = v.get_with_etag(op::get_settings()).await?;
+    Ok(html! {
+        form.waiting.steps method="post" action="/console/settings" {
+            (form::hidden("version", &version))
+            (form::hidden("pay_within_seconds", &TRANSFER_PAY_WITHIN_SECONDS.to_string()))
+            span { (note) }
+            button { (text!(v, "console-give-time-to-pay", time = v.locale.span(TRANSFER_PAY_WITHIN_SECONDS))) }
+        }
+    })
 }
 
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {

@@ -65,6 +65,7 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
             None => None,
         });
     }
+    let mut days = Vec::new();
     for (position, wish) in items.iter().enumerate() {
         let (mut product, mut note) = (None, html! {});
         if let Some(sale) = sales.get(position) {
@@ -75,15 +76,19 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
             let sale = sale.as_deref().map(|sale| (sale, units_in(sale, &items, &sales)));
             note = obstacle(v, wish, sale, refusal);
         }
-        rows.push(row(v, wish, product.as_deref(), &note));
+        let sale = sales.get(position).and_then(Option::as_deref);
+        rows.push(row(v, wish, product.as_deref(), sale, &note));
+        if let Some(product) = product.as_ref().filter(|it| !it.no_shipping) {
+            days.push(product.ships_from_in(sale).map(str::to_owned));
+        }
         products.extend(product);
     }
     let no_shipping = products.iter().all(|product| product.no_shipping);
     let address = if no_shipping { None } else { buy::default_address(v).await? };
     let country = address.as_ref().map(|it| it.country.as_str());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
-    let parcel = products.iter().filter(|it| !it.no_shipping).map(|it| it.ships_from.as_deref());
-    let waits = terms::pre_order_delay_notice(v, parcel.collect()).await?;
+    let waits =
+        terms::pre_order_delay_notice(v, days.iter().map(Option::as_deref).collect()).await?;
     let body = html! {
         h1 { (text!(v, "common-wishlist")) }
         (form::problem_alert(v, refusal))
@@ -150,7 +155,13 @@ fn obstacle(
 
 /// Renders one item of the cart. Its quantity input belongs to the checkout form, so that a typed
 /// quantity is never ignored.
-fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, note: &Markup) -> Markup {
+fn row(
+    v: &Visit,
+    wish: &WishBody,
+    product: Option<&ProductBody>,
+    sale: Option<&SaleBody>,
+    note: &Markup,
+) -> Markup {
     let name = wish.title.as_ref().unwrap_or(&wish.name);
     let field = if wish.target_id == v.form_value("target") {
         "quantity".to_owned()
@@ -165,7 +176,7 @@ fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, note: &Markup)
             a.name href=(url::page_of(&wish.target_id)) { (name) }
             @if !wish.options.is_empty() { span.options { (options_text(&wish.options)) } }
             @if wish.quantity > 1 { span.term { (text!(v, "intent-each", price = money(v, &wish.unit_price))) } }
-            @if let Some(product) = product { (terms::of_product(v, product)) }
+            @if let Some(product) = product { (terms::of_product(v, product, sale)) }
             (note)
         }
         strong.price { (money(v, &buy::times(&wish.unit_price, wish.quantity))) }

@@ -162,7 +162,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
 async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     let saves = form::flag(v, "save").map_err(|why| form::invalid(v, "save", why))?;
     let address_id = v.optional_form_value("address_id");
-    let address = address_id.is_none().then(|| address_form::complete(v)).transpose()?;
+    let address = address_id.is_none().then(|| address_form::confirmed(v)).transpose()?;
     let body = OrderAddress { address_id, address };
     let seen = v.optional_form_value(SEEN_VERSION).map(|it| format!("\"{it}\""));
     v.submit(seen.into_iter().fold(op::set_order_address(id, &body), Request::if_match)).await?;

@@ -19,9 +19,9 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderStatus, PaymentStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::html;
+use maud::{Markup, html};
 
-use super::{binding, checkout, name, terms};
+use super::{binding, checkout, name, terms, transfer};
 use crate::error::PageError;
 use crate::format::{money, time};
 use crate::order_lines::{has_parcel, units_left};
@@ -119,11 +119,18 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         && !elsewhere::awaits_settlement(order);
     let elsewhere = elsewhere::section(v, order).await?;
     let address = address::section(v, order, refusal).await?;
-    let payment = if is_held && !order.address_required {
+    let is_payable = is_held && !order.address_required;
+    let bank_details = transfer::awaited(v, order).filter(|_| is_payable);
+    let payment = if is_payable {
         let MoneyBody { amount, currency } = &order.total;
         let methods =
             op::list_payment_methods().query("amount", amount).query("currency", currency);
-        Some(checkout::choices(v, order, &v.send_public(methods).await?.data))
+        Some(checkout::choices(
+            v,
+            order,
+            &v.send_public(methods).await?.data,
+            bank_details.is_some(),
+        ))
     } else {
         None
     };
@@ -146,6 +153,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         }
         @if !is_confirming { (checkout::failure(v, order)) }
         @if is_held { (progress::section(v, order).await) }
+        @if let Some(details) = &bank_details { (details) }
         @if is_confirming {
             p.won data-again=(REFRESH_SECONDS) { (text!(v, "order-confirming-hint")) }
         }
@@ -159,6 +167,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         @if is_address_first { (address) }
         (summary::table(v, order))
         (waits)
+        (pick_up(v, order))
         @if let Some(payment) = payment { (binding::conditions(v, order)) div.pay { (payment) } }
         @if receipt::exists(order) {
             p { a href={ (url::order(&order.id)) "/receipt" } { (text!(v, "receipt-title")) } }
@@ -167,8 +176,18 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         @if !is_address_first { (address) }
         (steps)
     };
-    let body = html! { div.column data-status=(order.status) { (body) } };
+    let body = html! { div.column.unpaid[is_held] data-status=(order.status) { (body) } };
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);
     let refresh_seconds = (is_confirming || is_closing).then_some(REFRESH_SECONDS);
     Ok(Page::Html(HtmlPage { status, refresh_seconds, ..HtmlPage::new(title, body) }))
+}
+
+/// Renders where to get the items that are not shipped, until they have been handed over.
+fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
+    let is_awaited =
+        is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;
+    let has_any = order.lines.iter().any(|it| it.no_shipping && units_left(it) > 0);
+    html! { @if let Some(text) = v.shop.details.pickup_instructions.as_ref().filter(|_| has_any && is_awaited) {
+        p.instructions { strong { (text!(v, "order-pickup")) } br; (text) }
+    } }
 }

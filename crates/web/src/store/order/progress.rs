@@ -18,7 +18,8 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     let is_free = is_free(v, order);
     let needs_address = order.address_required;
     html! {
-        ol.progress {
+        // A buyer who has ordered has no steps left here.
+        @if order.committed_at.is_none() || needs_address { ol.progress {
             li { (text!(v, "progress-reserved")) }
             @if has_parcel(order) { li aria-current=[needs_address.then_some("step")] { (text!(v, "progress-address")) } }
             @if !is_free || order.reservation {
@@ -26,7 +27,7 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
                     @if is_free { (text!(v, "progress-order")) } @else { (text!(v, "progress-payment")) }
                 }
             }
-        }
+        } }
         div.won.hold {
             (catalogue::tile(v, product.as_deref(), &first.name, "7rem"))
             div {

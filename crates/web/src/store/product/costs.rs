@@ -11,7 +11,7 @@ use crate::format::money;
 use crate::store::{shipping, terms};
 use crate::visit::Visit;
 
-/// Renders an offer's price with a note on the included tax. The note names `country` if the tax
+/// Renders an offer's price with a note on the included tax, and a pre-order's first day of shipping. The note names `country` if the tax
 /// rate depends on the destination.
 pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let rule = v.shop.details.shipping_rule(country).filter(|_| !product.no_shipping);
@@ -21,6 +21,7 @@ pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country
             @if let Some(tax) = tax_text(v, product, rule) {
                 " " span.hint { (tax) @if rule.is_some() && has_rates(v) { " (" (v.locale.country(country)) ")" } }
             }
+            (terms::first_day(v, product, offer.sale))
         }
     }
 }
@@ -79,7 +80,7 @@ pub(super) fn section(
                     }
                 }
             }
-            p { (terms::of_product(v, product)) }
+            p { (terms::returns(v, product)) }
             @if has_others && !product.no_shipping {
                 details {
                     summary { (text!(v, "costs-all-countries")) }

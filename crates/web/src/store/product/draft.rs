@@ -16,14 +16,14 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{assets, url};
 
-/// Renders the staff preview of a draft's sale.
+/// Renders the staff preview of a sale that is a draft, or whose product is one.
 pub(in crate::store) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut sale = v.send(op::get_sale(id)).await?;
     if let Some(whole) = &sale.parent_id {
         return Ok(Page::Redirect(v.offer_url(&preview_of(whole), Some(id))));
     }
     let product = v.send(op::get_product(&sale.product_id)).await?;
-    if !product.draft {
+    if !product.draft && !sale.draft {
         return Ok(Page::Redirect(url::page_of(id)));
     }
     disclose(&mut sale);
@@ -60,7 +60,7 @@ fn disclose(sale: &mut SaleBody) {
 }
 
 /// Turns a draft's storefront page into a private preview for staff. Its banner links back to the
-/// console, and has a publish button unless the product is a variant. `id` is the sale or product
+/// console, and has a publish button if the product is a draft and no variant. `id` is the sale or product
 /// shown. A response that is not HTML, such as a redirect, is returned unchanged.
 fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
@@ -73,7 +73,7 @@ fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
             (hidden("version", &format!("\"{}\"", product.version)))
             p { (text!(v, "drop-preview-notice")) }
             a.button.quiet href=(console) { (text!(v, "drop-preview-back")) }
-            @if product.parent_id.is_none() { button { (text!(v, "drop-preview-publish")) } }
+            @if product.draft && product.parent_id.is_none() { button { (text!(v, "drop-preview-publish")) } }
         }
         div data-preview { (shown.body) }
     };

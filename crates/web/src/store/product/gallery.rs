@@ -1,5 +1,6 @@
-//! The pictures of a product, whole and side by side. Without script, the thumbnails are anchors.
-//! With it, a later slide loads only when the visitor moves to it.
+//! The pictures of a product, whole and side by side. Without script, the thumbnails are anchors, and a picture
+//! links to its large size. With it, a later slide loads only when the visitor moves to it, and the large size opens
+//! in a dialog.
 
 use firstcome_api_types::product::{ProductBody, ProductImageBody};
 use firstcome_api_types::sale::SaleBody;
@@ -68,10 +69,13 @@ fn gallery(
             @if pictures.is_empty() {
                 span.picture aria-hidden="true" { (product.name.chars().next().unwrap_or('·')) }
             } @else {
-                div.slides role="group" aria-label=(text!(v, "gallery-label")) tabindex=[has_many.then_some(0)] {
+                div.slides role="group" aria-label=(text!(v, "gallery-label")) data-close=(text!(v, "gallery-close")) tabindex=[has_many.then_some(0)] {
                     @for (number, (url, alt)) in (1_u32..).zip(&pictures) {
                         div id={ "picture-" (number) } {
-                            (picture::photo(v, url, alt.unwrap_or(&product.name), "40rem", number > 1))
+                            @let alt = alt.unwrap_or(&product.name);
+                            a href=(picture::large(v, url)) aria-label=(text!(v, "gallery-enlarge", name = alt)) {
+                                (picture::photo(v, url, alt, "40rem", number > 1))
+                            }
                         }
                     }
                 }

@@ -25,7 +25,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use self::checklist::Buyer;
-pub(super) use self::offer::{Offer, is_sale_of, stock_text};
+pub(super) use self::offer::{Offer, is_empty, is_sale_of, stock_text};
 use super::{buy, load, polling, reminder, terms, waitlist};
 use crate::error::PageError;
 use crate::format::{countdown, time};
@@ -98,7 +98,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
     if let Some(sale) = first.filter(|_| !is_for_sale) {
-        return sale_page(v, sale, &product, None).await;
+        let others = sales.iter().skip(1).filter(|it| rank(it).is_some());
+        return Ok(successor::with_others(v, sale_page(v, sale, &product, None).await?, others));
     }
     if !product.variants.is_empty() {
         // The parent's sales do not include a sale of a single variant.
@@ -228,7 +229,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
                 (conditions::section(v, product, &offer, None))
                 (about(product))
                 (costs::section(v, product, &offer, country))
-            } @else { (about(product)) p { (terms::of_product(v, product)) } }
+            } @else { (about(product)) p { (terms::returns(v, product)) } }
         }
     };
     let is_public = v.access_code().is_none();

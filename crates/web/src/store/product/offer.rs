@@ -319,7 +319,8 @@ pub(in crate::store) fn is_sale_of(sale: &SaleBody, product: &ProductBody) -> bo
     sale.product_id == product.id || product.variants.iter().any(|it| it.id == sale.product_id)
 }
 
-fn is_empty(stock: &StockBody) -> bool {
+/// Returns whether a stock is known to have no available units.
+pub(in crate::store) fn is_empty(stock: &StockBody) -> bool {
     stock.numbers.is_some_and(|it| it.available == 0) || stock.level == Some(StockLevel::None)
 }
 

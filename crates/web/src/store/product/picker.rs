@@ -71,12 +71,14 @@ fn size(
     variant: &Variant<'_>,
     (country, label): (&str, &str),
 ) -> Markup {
-    let is_chosen = offer.chosen().is_some_and(|it| it.id == variant.id);
+    // A buyer has one entry, and must not spend it on a size that cannot be won.
+    let is_futile = offer.is_collecting() && variant.is_gone;
+    let is_chosen = !is_futile && offer.chosen().is_some_and(|it| it.id == variant.id);
     let has_own_price = !offer.has_one_price();
     let costs = has_own_price.then(|| costs::for_script(v, product, variant.price, country));
     html! {
         label.size {
-            input type="radio" name="target" value=(variant.id) required checked[is_chosen]
+            input type="radio" name="target" value=(variant.id) required checked[is_chosen] disabled[is_futile]
                 data-gone[variant.is_gone] data-queued[offer.is_queued(variant.id)] data-costs=[costs]
                 data-position=(variant.position);
             span { (label) } " "
@@ -88,7 +90,7 @@ fn size(
             }
             // Without script the page reloads until the opening, and other pictures need another page, so
             // the choice must be in its URL.
-            @if offer.is_early() || offer.has_other_pictures(variant) {
+            @if !is_futile && (offer.is_early() || offer.has_other_pictures(variant)) {
                 noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
             }
         }

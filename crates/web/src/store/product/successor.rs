@@ -88,3 +88,19 @@ pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> 
     let Page::Html(page) = page else { return Ok(page) };
     Ok(Page::Html(HtmlPage { body: html! { p.successor { (note) } (page.body) }, ..page }))
 }
+
+/// Adds links to the public ones among `others`, the product's other sales, to the page of one of its sales.
+pub(super) fn with_others<'s>(
+    v: &Visit,
+    page: Page,
+    others: impl Iterator<Item = &'s SaleBody>,
+) -> Page {
+    let Page::Html(page) = page else { return page };
+    let body = html! {
+        @for it in others.filter(|it| is_public(it)) {
+            p.successor { (text!(v, "successor-also")) ": " a href=(url::page_of(&it.id)) { (it.title) } }
+        }
+        (page.body)
+    };
+    Page::Html(HtmlPage { body, ..page })
+}

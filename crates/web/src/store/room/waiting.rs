@@ -13,6 +13,7 @@ use super::standing;
 use crate::error::PageError;
 use crate::form::{self, hidden};
 use crate::format::{money, number};
+use crate::store::product;
 use crate::store::product::draw::timing;
 use crate::store::{load, polling, waitlist};
 use crate::url;
@@ -106,7 +107,7 @@ fn early_steps(v: &Visit, entry: &Entry) -> Markup {
                     (hidden("next", &page)) (form::key())
                     select name="target" aria-label=(text!(v, "room-change")) {
                         @for it in variants.iter().filter(|it| it.state != SaleState::Discontinued) {
-                            option value=(it.sale_id) selected[it.sale_id == entry.line] {
+                            option value=(it.sale_id) selected[it.sale_id == entry.line] disabled[it.sale_id != entry.line && product::is_empty(&it.stock)] {
                                 (options_text(&it.options)) " · " (money(v, &it.price))
                             }
                         }

@@ -1,0 +1,82 @@
+//! What staff should know before buyers come: that a sale is still a draft, and the warnings about it.
+
+use firstcome_api_types::op;
+use firstcome_api_types::product::{ProductBody, ProductChange};
+use firstcome_api_types::sale::{SaleBody, SaleChange};
+use firstcome_api_types::words::{SaleState, SaleWarningCode};
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::{consequence, product};
+use crate::error::PageError;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::word;
+use crate::{form, url};
+
+/// Renders the notice that a sale or its product is a draft, and the sale's warnings.
+pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+    let warnings = sale.warnings.as_deref().unwrap_or_default();
+    // The script replaces the forms only when this changes.
+    let shown =
+        (sale.version, sale.units_to_take, product.map(|it| it.version), v.shop.pay_within_seconds);
+    html! {
+        div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
+            @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
+            @else if let Some(product) = product { (product::draft_notice(v, product)) }
+            // A draft's notice has the choice that settles this warning.
+            @for it in warnings.iter().filter(|it| !sale.draft || it.code != SaleWarningCode::GeneralStock) {
+                div.waiting data-warning=(it.code) {
+                    p { @match consequence::transfer_time(v, sale.pay_within_seconds) {
+                        Some(note) if it.code == SaleWarningCode::TransferTime => (note),
+                        _ => (word(v, format!("sale-warning-{}", it.code))),
+                    } }
+                    @if let Some(product) = product.filter(|_| it.code == SaleWarningCode::GeneralStock) {
+                        (product::sale_only_button(v, product))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the notice that buyers do not see a sale yet, with the buttons that preview and publish it.
+fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+    let is_sold_beside = product.is_some_and(|it| !it.sale_only && it.parent_id.is_none());
+    html! {
+        form.waiting method="post" action={ "/console/sales/" (sale.id) "/publication" } {
+            (form::key()) (form::hidden("next", v.path()))
+            p { (text!(v, "drop-sale-draft")) }
+            @if let Some(count) = sale.units_to_take.filter(|it| *it > 0) { p { (text!(v, "drop-units-to-take", count = count)) } }
+            @if v.may(op::update_sale::OPERATION) {
+                @if is_sold_beside && v.may(op::update_product::OPERATION) {
+                    label.check {
+                        input type="checkbox" name="sale_only" value="true" checked;
+                        span { (text!(v, "drop-sell-only-in-sales")) small { (word(v, "hint.sale_only")) } }
+                    }
+                }
+                div.steps {
+                    a.button.quiet href={ (url::page_of(&sale.id)) "/preview" } { (text!(v, "drop-preview")) }
+                    button { (text!(v, "console-product-publish")) }
+                }
+            }
+        }
+    }
+}
+
+/// Publishes a draft sale. If the form asks for it, its product is first made available only in sales, so
+/// that its other units are never for sale beside it. Sending the form again changes nothing.
+pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let sale_only = form::flag(v, "sale_only").map_err(|why| form::invalid(v, "sale_only", why))?;
+    let (sale, sale_version) = v.get_with_etag(op::get_sale(id)).await?;
+    if sale.draft {
+        let (product, version) = v.get_with_etag(op::get_product(&sale.product_id)).await?;
+        if sale_only == Some(true) && !product.sale_only {
+            let change = ProductChange { sale_only, ..ProductChange::default() };
+            v.send(op::update_product(&product.id, &change).if_match(version)).await?;
+        }
+        let change = SaleChange { draft: Some(false), ..SaleChange::default() };
+        v.send(op::update_sale(id, &change).if_match(sale_version)).await?;
+    }
+    Ok(Page::Redirect(format!("/console/sales/{id}")))
+}

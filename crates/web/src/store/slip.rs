@@ -1,0 +1,46 @@
+//! The packing slip of an order. Staff print it, but its buyer reads it, so it is in the buyer's language.
+
+use firstcome_api_types::audit::OrderCustomerBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_i18n::{Locale, text};
+use maud::{Markup, html};
+
+use super::legal;
+use crate::format::{address_lines, time};
+use crate::order_lines::units_left;
+use crate::picture;
+use crate::visit::Visit;
+
+/// Renders the slip: the shop's logo, recipient, sender and items, without prices. Leaves out lines that need
+/// no shipping or have no units left.
+pub(crate) fn render(v: &Visit, order: &OrderBody, customer: Option<&OrderCustomerBody>) -> Markup {
+    let language = customer.and_then(|it| it.language.as_deref()).unwrap_or_default();
+    let v = &v.in_language(Locale::among(&v.shop.languages, language));
+    let lines = || order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
+    let has_skus = lines().any(|it| it.sku.is_some());
+    html! {
+        article.slip lang=(v.locale.tag()) {
+            p.brand { (picture::brand(v)) }
+            h2 { (text!(v, "order-id", id = order.name())) }
+            p.hint { (time(v, &order.placed_at)) @if order.test { " · " strong { (text!(v, "order-test")) } } }
+            div.pair {
+                section {
+                    h3 { (text!(v, "order-delivery-address")) }
+                    @if let Some(it) = customer.and_then(|it| it.address.as_ref()) { (address_lines(v, it)) }
+                }
+                section { h3 { (text!(v, "slip-sender")) } (legal::seller(v, &v.shop.details.seller)) }
+            }
+            table {
+                thead { tr {
+                    th scope="col" { (text!(v, "common-quantity")) }
+                    th scope="col" { (text!(v, "slip-item")) }
+                    @if has_skus { th scope="col" { (text!(v, "slip-sku")) } }
+                } }
+                tbody { @for it in lines() { tr {
+                    td { (units_left(it)) } td { (it.full_name()) }
+                    @if has_skus { td { (it.sku.as_deref().unwrap_or_default()) } }
+                } } }
+            }
+        }
+    }
+}
