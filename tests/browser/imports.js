@@ -35,7 +35,7 @@ async function germanSheetsAreMappedAndImported({ cluster, sessions }) {
   const name = "Handgetöpferter Steinzeugkrug mit Salzglasur und Zinndeckel aus dem Westerwald";
   await check(page, "products", csv(`Artikel;Preis;Menge;Sichtbar\n${name};45000 KRW;7;ja\nBecher;9000 KRW;12;nein\n`));
   await map(page, { Artikel: "name", Preis: "price", Menge: "stock", Sichtbar: "published" });
-  assert.match(await page.innerText("tbody"), /45,000\s+7\s+Yes[^]*9,000\s+12\s+No: draft/);
+  assert.match(await page.locator("tbody").last().innerText(), /45,000\s+7\s+Yes[^]*9,000\s+12\s+No: draft/);
   await record(page, "console-import-preview");
 
   const sale = await cluster.sale("Krug", 1, {}, { no_shipping: false });

@@ -103,7 +103,12 @@ async function buyerSeesThePhotoFirst({ cluster, buyer: page, paths }) {
   await until("the large photo is loaded", () => large.evaluate((it) => it.naturalWidth > 800));
   assert((await large.boundingBox()).width > width);
   await see(page, "enlarged");
+  await page.goBack();
+  await large.waitFor({ state: "detached" });
+  await photo.click();
   await press(page, "Close");
+  await page.waitForFunction(() => history.state !== "zoom");
+  await sees(page, "You then have 30 minutes to order, and 5 days to pay.");
 
   await page.getByRole("radio", { name: "Black" }).check();
   await page.reload();
@@ -121,11 +126,12 @@ async function buyerPaysByTransfer({ cluster, buyer: page }) {
   await sees(page, "Is the house number missing?");
   await see(page, "question");
   await submit(page, "/address", { line1: "Hauptstraße 1", postcode: "10119" });
-  await isOnFirstScreen(page, page.getByRole("button", { name: /^Pay \(test/ }));
+  await isOnFirstScreen(page, page.getByRole("button", { name: /^Pay \(test/ }), page.getByRole("link", { name: "Pay by bank transfer" }));
+  assert.equal(await page.locator(".pay").evaluate((it) => getComputedStyle(it, "::before").content), '"Total: €119.00"');
   await see(page, "payment");
   await follow(page, "Pay by bank transfer");
   await sees(page, `ships from ${ROUNDS[0][1]}, then 2 to 4 days`);
-  await isOnFirstScreen(page, page.locator(".total"), page.getByRole("button", { name: "Order and pay" }));
+  await isOnFirstScreen(page, page.getByRole("button", { name: "Order and pay" }));
   await see(page, "transfer");
   await submit(page, "/commitments");
 

@@ -228,7 +228,7 @@ async function interventionsAreAboveTheFold(world) {
     await desk.waitForSelector("#interventions");
     await record(desk, "outcome-console-sale", locale);
     await desk.goto(`/console/sales/${sale.id}/entries`);
-    await desk.locator("details summary").first().click();
+    await desk.locator("main details summary").first().click();
     await record(desk, "outcome-console-line", locale);
     await submit(desk, `${entrants[5].id}/removals`, { reason: REASON });
     await record(desk, "outcome-console-warning", locale);

@@ -106,13 +106,7 @@ async function picturesFillTheirFrameAndOptionsStayWhole({ page, paths }) {
     await page.goto(path);
     const shown = await page.locator(".slides img").first().evaluate((it) => ({ url: it.currentSrc, bars: it.width / it.height - it.naturalWidth / it.naturalHeight }));
     assert.match(shown.url, /size=small/);
-    if (path === paths.draw) {
-      // Before an opening, a tall picture shrinks, so that the price stays on the first screen.
-      const [price, button] = await Promise.all([".offer .price", ".offer .buy .big:not(.quiet):visible"].map((it) => page.locator(it).first().boundingBox()));
-      assert(price.y + price.height <= button.y, `the price ends at ${price.y + price.height}`);
-    } else {
-      assert(Math.abs(shown.bars) < 0.02, `${path}: ${shown.bars}`);
-    }
+    assert(Math.abs(shown.bars) < 0.02, `${path}: ${shown.bars}`);
     assert.equal(await page.innerText(".brand"), "");
     assert.equal(await page.getAttribute(".brand img", "alt"), "Nordkick");
     if (![paths.shoe, paths.draw].includes(path)) continue;

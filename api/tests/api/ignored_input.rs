@@ -50,7 +50,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     };
     let more = json!({ "description": "Bright", "image_url": "https://shop.example/lamp.png", "ships_from": "2090-01-01", "cancel_until": "2090-01-01T00:00:00Z", "sku": "L", "tax_basis_points": 700 });
     let product = site.product_of("Lamp", 10, &more).await;
-    let more = json!({ "units": 1, "opens_at": site.instant(3_600_000), "closes_at": site.instant(7_200_000), "pay_within_seconds": 60, "admit_per_second": 5, "limit_by": ["mailbox"] });
+    let more = json!({ "units": 1, "opens_at": site.instant(3_600_000), "closes_at": site.instant(7_200_000), "pay_within_seconds": 60, "admit_per_second": 5, "limit_by": ["mailbox"], "ships_from": "2090-02-01" });
     let sale = site.sale_of(&product, more).await;
     let home = json!({ "recipient": "Kim", "phone": "01012345678", "line1": "1 Sejong-daero", "label": "home", "postcode": "04524", "region": "Seoul", "city": "Seoul", "line2": "B1" });
     let address = create("/v1/me/addresses", &customer, home).await;
@@ -72,6 +72,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
         "background_color": "#101010", "header_links": links, "footer_links": links,
         "seller": { "phone": "1" }, "pages": { "terms": "T" }, "tax_basis_points": 1000,
         "intro": "Hello", "payment_instructions": "IBAN", "delivery_time": "2 days",
+        "pickup_instructions": "At the door",
         "shipping": [{ "countries": ["*"], "fee": { "amount": 1, "currency": "KRW" } }],
     });
     patch("/v1/shop", "/v1/admin/shop", &admin, profile).await.1.is(200);

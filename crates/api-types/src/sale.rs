@@ -152,6 +152,8 @@ impl SaleContext<'_> {
 pub fn phase(context: &SaleContext<'_>) -> Phase {
     let of_variants = context.variants.iter().map(Variant::available);
     let available = of_variants.fold(context.pool.balances.available, u64::saturating_add);
+    // A draft has sold nothing, and may get its units only when it is published.
+    let available = available.max(context.sale.extra.is_draft.into());
     context.sale.phase(context.discontinued, available, context.now)
 }
 
@@ -184,6 +186,10 @@ pub struct SaleVariantBody {
     pub state: words::SaleState,
     /// As far as the sale discloses it.
     pub stock: StockBody,
+    /// Its part of the sale's `units_to_take`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = 0)]
+    pub units_to_take: Option<u64>,
     /// Its own pictures, when the sale is read. Absent if it shows its parent's, and in the response
     /// to a write.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -205,6 +211,7 @@ impl SaleVariantBody {
                 price: MoneyBody::of(variant.price.amount, variant.price.currency),
                 state: phase_word(phase(&context)),
                 stock: stock(&context),
+                units_to_take: None,
                 images: Vec::new(),
             }
         };

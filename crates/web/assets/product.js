@@ -149,7 +149,7 @@ function showPicture(slides) {
 }
 
 /**
- * Shows the large size of a picture over the page. Any tap closes it.
+ * Shows the large size of a picture over the page. Any tap closes it, and so does the Back button.
  * @param {HTMLAnchorElement} link
  */
 function enlarge(link) {
@@ -157,7 +157,13 @@ function enlarge(link) {
   Object.assign(picture, { src: link.href, alt: link.querySelector("img")?.alt });
   picture.onload = () => picture.scrollIntoView({ block: "center", inline: "center" });
   close.textContent = all(".slides")[0].dataset.close ?? "";
-  Object.assign(dialog, { className: "zoom", ariaLabel: picture.alt, onclick: () => dialog.close(), onclose: () => dialog.remove() });
+  Object.assign(dialog, { className: "zoom", ariaLabel: picture.alt, onclick: () => dialog.close() });
+  dialog.onclose = () => {
+    dialog.remove();
+    if (history.state === "zoom") history.back();
+  };
+  history.pushState("zoom", "");
+  addEventListener("popstate", () => dialog.close(), { once: true });
   dialog.append(close, picture);
   document.body.appendChild(dialog).showModal();
 }

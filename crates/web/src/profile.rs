@@ -31,6 +31,8 @@ pub(crate) struct Profile {
     pub(crate) level: Level,
     /// The time to pay, unless a sale has its own.
     pub(crate) pay_within_seconds: i64,
+    /// The time to order after a click has reserved something.
+    pub(crate) short_hold_seconds: i64,
     /// Whether the shop is closed, because its data was restored or is out of date.
     pub(crate) is_closed: bool,
     /// For the console; `None` if no provider has a rate limit.
@@ -90,7 +92,7 @@ pub(crate) struct ProfileSource {
 impl ProfileSource {
     pub(crate) fn new(host: Arc<dyn Host>) -> Self {
         let defaults = host.defaults();
-        let empty = with_defaults(ShopBody::default(), (Level::FIRST, 0, false), &defaults);
+        let empty = with_defaults(ShopBody::default(), (Level::FIRST, (0, 0), false), &defaults);
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 
@@ -102,8 +104,16 @@ impl ProfileSource {
         else {
             return latest;
         };
-        let (cluster, shown) = ((level, pay_within_seconds, is_closed), &latest.details);
-        let is_known = cluster == (latest.level, latest.pay_within_seconds, latest.is_closed)
+        let (cluster, shown) = (
+            (level, (pay_within_seconds, settings.short_hold_ms() / 1_000), is_closed),
+            &latest.details,
+        );
+        let is_known = cluster
+            == (
+                latest.level,
+                (latest.pay_within_seconds, latest.short_hold_seconds),
+                latest.is_closed,
+            )
             && shown.plus_tax == (settings.is_checkout_external && settings.adds_external_tax)
             && (shop.row.version, settings.code_login, settings.show_customers)
                 == (shown.version, shown.code_login, shown.show_customers);
@@ -118,7 +128,7 @@ impl ProfileSource {
 
 fn with_defaults(
     details: ShopBody,
-    (level, pay_within_seconds, is_closed): (Level, i64, bool),
+    (level, (pay_within_seconds, short_hold_seconds), is_closed): (Level, (i64, i64), bool),
     defaults: &ShopDefaults,
 ) -> Arc<Profile> {
     let country = details.country.as_ref().and_then(|code| code.parse().ok());
@@ -132,6 +142,7 @@ fn with_defaults(
         details,
         level,
         pay_within_seconds,
+        short_hold_seconds,
         is_closed,
         provider_limit: ProviderLimit::tightest(&defaults.provider_rates),
     })

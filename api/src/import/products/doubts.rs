@@ -5,7 +5,7 @@
 //! with a doubt is imported as a draft. A file with our own titles was written for this shop, so
 //! its extra columns only get a note.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use firstcome_input::{date, flag};
 
@@ -156,6 +156,29 @@ pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     }
 }
 
+/// Marks the products of another shop's layout that a column such as "Available for sale" withholds. Tills
+/// copy those layouts and add such a column. Their other unread columns raise no doubt.
+pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
+    for (place, title) in table.header.unread().filter(|it| is_about_availability(it.1)) {
+        let is_withheld = |line: &&Line| {
+            line.at(place).is_some_and(|it| it != "0" && flag::read(it) == Ok(false))
+        };
+        let withheld: BTreeSet<_> =
+            table.lines.iter().filter(is_withheld).map(|it| it.number).collect();
+        for family in families.iter_mut() {
+            let lines: Vec<_> =
+                family.entries().map(|it| it.line).filter(|it| withheld.contains(it)).collect();
+            family
+                .doubts
+                .extend(lines.into_iter().map(|line| (line, Note::MayHide, title.to_owned())));
+        }
+    }
+}
+
+fn is_about_availability(title: &str) -> bool {
+    title.to_lowercase().starts_with("available")
+}
+
 /// Returns whether a cell begins with a date, in any order of day, month and year.
 fn is_like_date(cell: &str) -> bool {
     let day = cell.split(['T', ' ']).next().unwrap_or(cell);
@@ -190,9 +213,7 @@ impl Column {
             // Staff have chosen between two columns of one title.
             _ if is_twin => Topic::ListPrice,
             // With numbers in it, such a column would be the stock.
-            Topic::Unknown if has_only_flags && title.to_lowercase().starts_with("available") => {
-                Topic::Shows
-            }
+            Topic::Unknown if has_only_flags && is_about_availability(title) => Topic::Shows,
             topic => topic,
         };
         Self {

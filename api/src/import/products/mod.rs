@@ -102,6 +102,9 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         if rows.level() >= Level::SECOND && (table.layout >= SHOPIFY || !has_our_titles) {
             doubts::mark_dated_prices(&table, &mut families);
         }
+        if rows.level() >= Level::SECOND && table.layout >= SHOPIFY {
+            doubts::mark_unavailable(&table, &mut families);
+        }
         for family in &mut families {
             family.has_unclear_status = reader.unclear_status.contains(&family.head.line);
         }

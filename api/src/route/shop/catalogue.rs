@@ -193,9 +193,15 @@ fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Opti
         let list = view.get::<ReminderList>(sale.whole());
         body.reminders = Some(list.as_ref().map_or(0, |it| it.booked));
         body.reminders_missed = Some(list.map_or(0, |it| it.missed));
-        let parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
-        body.units_to_take =
-            sale.extra.is_draft.then(|| parts.map(|it| it.extra.units_to_take).sum());
+        if sale.extra.is_draft {
+            let parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
+            let units: Vec<_> = parts.map(|it| it.extra.units_to_take).collect();
+            body.units_to_take = Some(units.iter().sum());
+            body.variants
+                .iter_mut()
+                .zip(units)
+                .for_each(|(it, units)| it.units_to_take = Some(units));
+        }
     }
     Some(body)
 }

@@ -45,6 +45,9 @@ async fn units_with_three_decimals_are_read_if_the_file_settles_them_and_are_nev
         assert_eq!(json!(read), json!(units), "{stocks:?}");
         assert!(offers(&report)[0].ends_with("draft"), "{report}");
     }
+    // With a handle, the file counts as Shopify's.
+    let file = "Handle,Name,Available for sale [Shop],Price [Shop],In stock [Shop]\ntee,Tee,N,10.00,5.000\ncap,Cap,Y,12.50,0.000\n";
+    assert_eq!(offers(&check(file).await.is(200)), ["Tee 1000 5 draft", "Cap 1250 0 listed"]);
     for (stocks, prices) in [
         (["5.000", "12", "3"], whole),
         (["2.5", "12", "3"], points),

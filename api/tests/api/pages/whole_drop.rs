@@ -328,8 +328,10 @@ async fn the_next_drop_copies_the_terms_of_the_last_and_takes_new_units() {
     buyer.open(&path(&second, "/sales", "")).await;
     assert_eq!(buyer.status, 404);
     admin.submit(&path(&second, SALES, "/publication"), &[]).await;
-    let link = format!("Also in another drop: <a href=\"/sales/{}", text(&first, "id"));
-    buyer.open_until(&format!("/products/{}", text(&first, "product_id")), &link).await;
+    admin.open(&form).await;
+    admin.submit(SALES, &[("units1", "1")]).await;
+    let link = "Also in another drop: <a href=\"/sales/";
+    buyer.open_until(&format!("/products/{}", text(&first, "product_id")), link).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -392,4 +394,15 @@ async fn level_4_has_the_grid_without_pictures_and_a_drop_may_have_only_colours(
     admin.submit(DROPS, &[&cap[..], &[("colour0", "Red"), ("colour1", "Blue")]].concat()).await;
     let expected = json!([[{ "Colour": "Red" }, 1, null], [{ "Colour": "Blue" }, 2, null]]);
     assert_eq!(cells(&sale_of(&admin).await), expected);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_preview_of_a_draft_counts_the_units_that_it_will_take_from_the_stock() {
+    let site = shop().await;
+    let sale =
+        site.sale_of(&site.product("Lamp", 9).await, json!({ "units": 7, "draft": true })).await;
+    let mut admin = staff(&site, Role::Operator);
+    admin.open(&path(&sale, "/sales", "/preview")).await;
+    admin.shows(">7 left<");
+    admin.shows("data-buy");
 }

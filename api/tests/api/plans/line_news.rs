@@ -78,9 +78,14 @@ async fn joining_a_waitlist_for_a_reservation_is_confirmed_by_mail() {
         (shop.person("ann").await, shop.person("bob").await, shop.person("cat").await);
     let sale = shop.site.sale_of(&shop.lamp(json!({})).await, json!({ "waitlist": true })).await;
     ann.order(&[line_of(&sale, 1)]).await;
-    let body = json!({ "quantity": 1, "address": address(), "reserve": true });
+    shop.set(json!({ "pay_within_seconds": 5 * DAY })).await.is(200);
+    let body = json!({ "quantity": 1, "address": address(), "reserve": true, "short_hold": true });
     bob.send("POST", &path(&sale, "/v1/sales", "/waitlist-entries"), body).await.is(201);
-    bob.mail().await.says(&["You are on the waitlist for Drop", "₩15,000"]);
+    bob.mail().await.says(&[
+        "You are on the waitlist for Drop",
+        "₩15,000",
+        "Time to order once it is your turn: 1 day",
+    ]);
     cat.join(&sale, 1).await;
     cat.has_no_mail().await;
     bob.has_no_mail().await;

@@ -316,13 +316,11 @@ fn commands_of_a_later_release_are_not_decoded() {
         "ProductUpdate",
         "OrderShip",
         "OrderRefund",
-        "SaleCreate",
         "AddressAdd",
         "AddressUpdate",
         "UserSignUp",
         "UserUpdate",
         "AdminBootstrap",
-        "SaleUpdate",
         "OrderCreate",
         "OrderCreateFor",
         "WishlistOrder",
@@ -335,7 +333,12 @@ fn commands_of_a_later_release_are_not_decoded() {
         "WaitlistReserve",
     ];
     for (tag, name) in Action::ALL {
-        let later = if with_two_versions.contains(name) { 3 } else { 2 };
+        let later = match *name {
+            "SaleCreate" => 6,
+            "SaleUpdate" => 5,
+            _ if with_two_versions.contains(name) => 3,
+            _ => 2,
+        };
         assert_eq!(Action::decode(*tag, later, Untouched), None, "version {later} of {name}");
         assert_eq!(Action::decode(*tag, 0, Untouched), None, "version 0 of {name}");
     }

@@ -83,7 +83,7 @@ fn deliver(shop: &mut Shop) -> Vec<u128> {
     people
 }
 
-fn finish_and_deliver(shop: &mut Shop) -> Vec<u128> {
+pub(crate) fn finish_and_deliver(shop: &mut Shop) -> Vec<u128> {
     finish_mailings(&mut shop.memory);
     deliver(shop)
 }

@@ -122,7 +122,7 @@ fn the_first_to_book_get_the_daily_limit_and_the_rest_are_counted_as_missed() {
 }
 
 #[test]
-fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_mail() {
+fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_reminder() {
     let mut shop = shop_of(3, scheduled(fixture::local_draw()));
     for buyer in 1..=3 {
         book(&mut shop, buyer);
@@ -136,6 +136,8 @@ fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_mail() {
 
     move_opening(&mut shop, OPENING + DAY);
     shop.done(ADMIN, call_off(SALE));
+    // The reminders stay until their holders have been sent the notice that the sale is off.
+    assert!(crate::mailings::finish_and_deliver(&mut shop).contains(&3));
     assert!(work(&mut shop, None).is_empty());
     assert_eq!((list(&shop).missed, shop.memory.all::<SaleReminder>().count()), (0, 0));
     assert_eq!(shop.code(customer(3), booking(None)), "sale_closed");

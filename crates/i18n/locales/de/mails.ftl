@@ -314,3 +314,4 @@ mailing-not-drawn-place = Sie haben Platz { $place } von { $entries } gezogen.
 mailing-joined-subject = Sie stehen auf der Warteliste für { $name }
 mailing-joined = Sie stehen auf der Warteliste für { $quantity } x { $name }. Wenn Sie an der Reihe sind, schreiben wir Ihnen, und Sie entscheiden, ob Sie bestellen.
 mailing-parcel-waits = Ihr Paket wartet noch auf einen anderen Artikel. Es wird deshalb ab dem { $date } verschickt.
+mailing-term-short-hold = Zeit zum Bestellen, sobald Sie an der Reihe sind: { $span }

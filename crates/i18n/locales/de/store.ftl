@@ -462,3 +462,5 @@ withdrawal-without-login = Ich kann mich nicht anmelden
 withdrawal-code-intro = Geben Sie die E-Mail-Adresse ein, mit der Sie bestellt haben. Wir senden Ihnen einen Code, mit dem Sie ohne Anmeldung widerrufen können.
 withdrawal-code-whole = Sie widerrufen den Vertrag für die ganze Bestellung.
 withdrawal-code-unknown-order = Zu dieser E-Mail-Adresse gibt es keine Bestellung mit dieser Nummer. Sie steht in den E-Mails zu Ihrer Bestellung.
+conditions-order-soon = Die Reservierung ist unverbindlich. Danach haben Sie { $hold } Zeit, um zu bestellen, und { $time }, um zu bezahlen.
+conditions-turn-soon = Wenn Sie an der Reihe sind, reservieren wir für Sie. Danach haben Sie { $hold } Zeit, um zu bestellen, und { $time }, um zu bezahlen.

@@ -72,3 +72,4 @@ mailing-not-drawn-place = You drew place { $place } of { $entries }.
 mailing-joined-subject = You are on the waitlist for { $name }
 mailing-joined = You are on the waitlist for { $quantity } x { $name }. If it is your turn, we will mail you, and you decide whether to order.
 mailing-parcel-waits = Your parcel also waits for another item, so it ships from { $date }.
+mailing-term-short-hold = Time to order once it is your turn: { $span }

@@ -401,3 +401,5 @@ order-missing = Still to pay
 checkout-pays-whole-total = If you pay in another way, you pay the whole total, and get your transfer back.
 order-changed-meanwhile = Your address was not saved, because the status or the payment of the order changed in the meantime. Check the order, and send the form again.
 order-address-changed-meanwhile = Your address was not saved, because the order’s address was changed in the meantime to the one below. To replace it, send the form again.
+conditions-order-soon = Reserving does not bind you. You then have { $hold } to order, and { $time } to pay.
+conditions-turn-soon = If you get one, it is reserved for you. You then have { $hold } to order, and { $time } to pay.

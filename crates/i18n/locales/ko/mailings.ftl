@@ -72,3 +72,4 @@ mailing-not-drawn-place = 추첨 순번은 { $entries }명 중 { $place }번입�
 mailing-joined-subject = { $name } 대기 신청이 접수되었습니다
 mailing-joined = { $name } { $quantity }개의 대기 신청이 접수되었습니다. 차례가 되면 메일로 알려 드리며, 주문 여부는 그때 결정하시면 됩니다.
 mailing-parcel-waits = 함께 배송되는 다른 상품이 있어 { $date }부터 발송됩니다.
+mailing-term-short-hold = 차례가 온 뒤 주문 기한: { $span }

@@ -398,3 +398,5 @@ order-missing = 남은 금액
 checkout-pays-whole-total = 다른 방법으로 결제하면 전체 금액이 결제되고, 입금하신 금액은 환불됩니다.
 order-changed-meanwhile = 그사이 주문 상태나 결제 정보가 바뀌어 주소를 저장하지 않았습니다. 주문을 확인한 뒤 다시 보내 주세요.
 order-address-changed-meanwhile = 그사이 배송지가 아래 주소로 바뀌어 입력하신 주소를 저장하지 않았습니다. 바꾸려면 다시 보내 주세요.
+conditions-order-soon = 예약만으로는 구매 의무가 생기지 않습니다. 예약 후 { $hold } 안에 주문하고, { $time } 안에 결제하면 됩니다.
+conditions-turn-soon = 차례가 되면 상품이 예약되며, { $hold } 안에 주문하고 { $time } 안에 결제하면 됩니다.

@@ -12,6 +12,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_domain::draw::tree;
 use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_late, people};
+use firstcome_domain::order::short_hold::TURN_HOLD_MS;
 use firstcome_domain::order::{LineExtra, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, RefundStatus};
 use firstcome_domain::product::Product;
@@ -20,6 +21,7 @@ use firstcome_domain::shop::ShippingRule;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::{CountryCode, Money};
 use firstcome_domain::waitlist::row::EntryRemoval;
+use firstcome_domain::waitlist::row::ShortHoldEntry;
 use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use firstcome_domain::{Millis, UserId, View as _, WaitlistEntryId};
 use firstcome_i18n::{Locale, text};
@@ -304,6 +306,9 @@ impl Writer<'_> {
         });
         let limit = sale.map(|sale| sale.per_customer_limit);
         let is_final = product.extra.is_final_sale;
+        let is_short = TURN_HOLD_MS < hold_ms
+            && entry.lot.is_none()
+            && self.rows.get::<ShortHoldEntry>(entry.id).is_some();
         let lines = [
             Some(text!(l, "mailing-term-price", amount = self.money(price))),
             fee,
@@ -311,6 +316,8 @@ impl Writer<'_> {
             limit
                 .filter(|limit| *limit < entry.quantity)
                 .map(|limit| text!(l, "mailing-term-capped", count = limit)),
+            is_short
+                .then(|| text!(l, "mailing-term-short-hold", span = l.span(TURN_HOLD_MS / 1_000))),
             Some(text!(l, "mailing-term-hold", span = l.span(hold_ms / 1_000))),
             sale.filter(|sale| !sale.opened)
                 .map(|it| text!(l, "mailing-term-opens", time = self.time(it.opens_at))),

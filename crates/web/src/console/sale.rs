@@ -142,6 +142,7 @@ async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Mar
     let add_variant = product.and_then(|product| add_variant(v, sale, product));
     let closing = [
         consequence::line_end(v, audience::waiting(&sale.stock)),
+        sale.draft.then(|| text!(v, "console-call-off-units-of-draft")),
         product.and_then(|product| consequence::leftovers(v, sale, product)),
     ];
     // The script pairs live parts by their position, so this one is always present.

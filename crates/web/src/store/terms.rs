@@ -5,6 +5,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_domain::Feature;
+use firstcome_domain::order::short_hold::TURN_HOLD_MS;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -134,8 +135,29 @@ fn current(
             span.term { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
             @if let Some(at) = &sale.closes_at { span.term { (word(v, "closes_at")) ": " (time(v, at)) } }
         }
-        span.term { (text!(v, "conditions-turn", time = v.locale.span(seconds))) }
+        span.term { (time_at_turn(v, seconds, entry.draw.is_some())) }
         (of_product(v, product, sale))
+    }
+}
+
+/// Says how long a buyer has to order and to pay after a click on the buy button. `seconds` is the time to pay.
+pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
+    let (hold, time) = (v.shop.short_hold_seconds, v.locale.span(seconds));
+    if v.shop.level.has(Feature::ShortHolds) && hold < seconds {
+        text!(v, "conditions-order-soon", hold = v.locale.span(hold), time = time)
+    } else {
+        text!(v, "conditions-order", time = time)
+    }
+}
+
+/// Says how long a buyer has to order and to pay once it is their turn. `seconds` is the time to pay. The entrant
+/// of a draw has all of it to order.
+pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
+    let (hold, time) = (TURN_HOLD_MS / 1_000, v.locale.span(seconds));
+    if v.shop.level.has(Feature::ShortHolds) && !is_entrant && hold < seconds {
+        text!(v, "conditions-turn-soon", hold = v.locale.span(hold), time = time)
+    } else {
+        text!(v, "conditions-turn", time = time)
     }
 }
 

@@ -62,8 +62,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             (progress)
             @if v.query_param("changed").is_some() { p.refused role="alert" { (text!(v, "checkout-total-changed")) } }
             (summary::table(v, &order))
+            (summary::pick_up(v, &order))
             (binding::conditions(v, &order))
-            div.pay { (last_step(v, &order, &path(id))) }
+            div.pay data-sum=(summary::total_text(v, &order)) { (last_step(v, &order, &path(id))) }
             p { a href=(url::order(id)) { (text!(v, "checkout-back-to-order")) } }
         }
     };

@@ -117,7 +117,7 @@ async fn only_the_total_that_was_shown_is_paid_and_the_receipt_has_it_all() {
     }
     browser.shows("Includes €0.33 tax");
     browser.shows("<strong>Nordkick GmbH</strong>");
-    browser.shows("10119 Berlin<br>Austria");
+    browser.shows("1010 Wien<br>Austria");
     staff(&site, &format!("{order}/shipments"), json!({})).await;
     browser.open(&returns).await;
     browser.shows("Lagerweg 2<br>20095 Hamburg");

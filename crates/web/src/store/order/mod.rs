@@ -19,7 +19,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderStatus, PaymentStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::html;
 
 use super::{binding, checkout, name, terms, transfer};
 use crate::error::PageError;
@@ -167,8 +167,8 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         @if is_address_first { (address) }
         (summary::table(v, order))
         (waits)
-        (pick_up(v, order))
-        @if let Some(payment) = payment { (binding::conditions(v, order)) div.pay { (payment) } }
+        (summary::pick_up(v, order))
+        @if let Some(payment) = payment { (binding::conditions(v, order)) div.pay data-sum=(summary::total_text(v, order)) { (payment) } }
         @if receipt::exists(order) {
             p { a href={ (url::order(&order.id)) "/receipt" } { (text!(v, "receipt-title")) } }
         }
@@ -180,14 +180,4 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);
     let refresh_seconds = (is_confirming || is_closing).then_some(REFRESH_SECONDS);
     Ok(Page::Html(HtmlPage { status, refresh_seconds, ..HtmlPage::new(title, body) }))
-}
-
-/// Renders where to get the items that are not shipped, until they have been handed over.
-fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
-    let is_awaited =
-        is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;
-    let has_any = order.lines.iter().any(|it| it.no_shipping && units_left(it) > 0);
-    html! { @if let Some(text) = v.shop.details.pickup_instructions.as_ref().filter(|_| has_any && is_awaited) {
-        p.instructions { strong { (text!(v, "order-pickup")) } br; (text) }
-    } }
 }

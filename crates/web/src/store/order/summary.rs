@@ -2,10 +2,11 @@
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{has_parcel, is_unshipped};
+use super::{has_parcel, is_unshipped, units_left};
 use crate::format::money;
 use crate::store::buy::times;
 use crate::store::{shipping, terms};
@@ -67,4 +68,19 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
             }
         }
     }
+}
+
+/// Renders where to get the items that are not shipped, until they have been handed over.
+pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
+    let is_awaited =
+        is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;
+    let has_any = order.lines.iter().any(|it| it.no_shipping && units_left(it) > 0);
+    html! { @if let Some(text) = v.shop.details.pickup_instructions.as_ref().filter(|_| has_any && is_awaited) {
+        p.instructions { strong { (text!(v, "order-pickup")) } br; (text) }
+    } }
+}
+
+/// Returns the total with its label. A phone shows it above the buttons that pay, which may cover the table.
+pub(in crate::store) fn total_text(v: &Visit, order: &OrderBody) -> String {
+    format!("{}: {}", text!(v, "order-total"), money(v, &order.total))
 }

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use super::checklist::Buyer;
 use super::offer::Offer;
-use crate::store::shipping;
+use crate::store::{shipping, terms};
 use crate::url;
 use crate::visit::Visit;
 
@@ -24,7 +24,7 @@ pub(super) fn section(
     buyer: Option<&Buyer>,
 ) -> Markup {
     let seconds = offer.sale.and_then(|sale| sale.pay_within_seconds);
-    let time = v.locale.span(seconds.unwrap_or(v.shop.pay_within_seconds));
+    let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
     let codes = v.shop.details.shipping.iter().flat_map(|rule| &rule.countries);
     let names: Vec<_> = codes.map(|code| v.locale.country(code)).collect();
     let is_limited = !v.shop.serves(REST_OF_WORLD);
@@ -32,8 +32,8 @@ pub(super) fn section(
     html! {
         div.conditions data-own=[asks.then(|| format!("{}/ready", url::page_of(offer.id)))] {
             @if offer.is_collecting() || offer.must_wait() {
-                @if offer.has_waitlist { p { (text!(v, "conditions-turn", time = time)) } }
-            } @else if offer.price().amount > 0 { p { (text!(v, "conditions-order", time = time)) } }
+                @if offer.has_waitlist { p { (terms::time_at_turn(v, seconds, offer.is_collecting())) } }
+            } @else if offer.price().amount > 0 { p { (terms::time_after_click(v, seconds)) } }
             @if !product.no_shipping && !names.is_empty() {
                 p {
                     @if !is_limited { (text!(v, "conditions-everywhere")) }

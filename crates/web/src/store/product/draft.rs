@@ -53,10 +53,17 @@ fn preview_of(id: &str) -> String {
     format!("{}/preview", url::page_of(id))
 }
 
-/// Reduces the exact stock figures that staff receive to what the sale discloses to buyers.
+/// Changes the exact stock figures that staff receive to what the sale will disclose to buyers once it is
+/// published and has all its units.
 fn disclose(sale: &mut SaleBody) {
-    let stocks = sale.variants.iter_mut().map(|it| &mut it.stock).chain([&mut sale.stock]);
-    stocks.for_each(|stock| stock.disclose(&sale.disclosure));
+    let of_variants = sale.variants.iter_mut().map(|it| (&mut it.stock, it.units_to_take));
+    for (stock, more) in of_variants.chain([(&mut sale.stock, sale.units_to_take)]) {
+        if let (Some(numbers), Some(more)) = (&mut stock.numbers, more) {
+            numbers.available = numbers.available.saturating_add(more);
+            numbers.stocked = numbers.stocked.saturating_add(more);
+        }
+        stock.disclose(&sale.disclosure);
+    }
 }
 
 /// Turns a draft's storefront page into a private preview for staff. Its banner links back to the
