@@ -406,3 +406,16 @@ async fn the_preview_of_a_draft_counts_the_units_that_it_will_take_from_the_stoc
     admin.shows(">7 left<");
     admin.shows("data-buy");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_drop_copies_a_price_only_if_the_last_sale_had_one_of_its_own() {
+    let site = shop().await;
+    let (mut admin, lamp) = (staff(&site, Role::Operator), site.product("Lamp", 9).await);
+    let form = format!("/console/sales/new?product_id={}", text(&lamp, "id"));
+    site.sale_of(&lamp, json!({})).await;
+    admin.open(&form).await;
+    admin.shows("name=\"price\" value=\"\"");
+    site.sale_of(&lamp, json!({ "price": { "amount": 9000, "currency": "KRW" } })).await;
+    admin.open(&form).await;
+    admin.shows("name=\"price\" value=\"9000");
+}

@@ -29,6 +29,9 @@ pub(super) fn copied(last: &SaleBody, name: &str) -> Option<String> {
         let (unit, length) = PAY_UNITS.into_iter().rfind(|(_, length)| seconds % length == 0)?;
         Some((seconds / length, unit))
     });
+    // A price in the form applies to all variants, and no longer follows the product's.
+    let has_own_price =
+        !last.follows_product && last.variants.iter().all(|it| it.price == last.price);
     let is_copied = |field: &&Field| field.0 == name;
     let plain = [
         Field("title", Kind::Text),
@@ -37,7 +40,7 @@ pub(super) fn copied(last: &SaleBody, name: &str) -> Option<String> {
         DISCLOSURE,
     ];
     match name {
-        "price" => last.keeps_its_price().then(|| decimal::price_text(&last.price)),
+        "price" => has_own_price.then(|| decimal::price_text(&last.price)),
         _ if name == PAY_WITHIN.0 => in_units.map(|(count, _)| count.to_string()),
         _ if name == PAY_UNIT.0 => in_units.map(|(_, unit)| unit.to_owned()),
         _ if name == PAY_SECONDS.0 => {
