@@ -157,7 +157,7 @@ impl Budgets {
             Budget::Payment => (&self.payment, 500),
             Budget::Callback => (&self.callback, 1000),
             Budget::Customer => (&self.customer, 500),
-            Budget::Auth | Budget::SignIn => (&self.auth, 1000),
+            Budget::Auth | Budget::SignIn | Budget::CodeUse | Budget::Session => (&self.auth, 1000),
             Budget::Admin => (&self.admin, 1000),
             Budget::Import => (&self.import, 1000),
             Budget::Reserved => (&self.reserved, 3000),

@@ -31,7 +31,7 @@ impl RateLimits {
         let is_stranger = match peer.bare_proxy {
             BareProxy::Yes => true,
             // This may be the shop's own server, so only passwords, mail and metrics are restricted.
-            BareProxy::Maybe => matches!(budget, Budget::Auth | Budget::SignIn | Budget::Unbounded),
+            BareProxy::Maybe => budget.is_auth() || budget == Budget::Unbounded,
             BareProxy::No => false,
         };
         if is_stranger {

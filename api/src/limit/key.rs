@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{ApiKeyId, UserId};
+use firstcome_domain::{ApiKeyId, SessionId, UserId};
 
 use crate::caller::Caller;
 
@@ -17,6 +17,7 @@ pub(crate) enum Client {
     Network([u16; 3]),
     Account(UserId),
     ApiKey(ApiKeyId),
+    Session(SessionId),
     /// The first half of the hash of an e-mail address (which need not have an account), and
     /// whether the device is known.
     Email(u128, bool),

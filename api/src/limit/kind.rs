@@ -24,8 +24,13 @@ pub(crate) enum Budget {
     Customer,
     /// Sign-up, login and the steps before them. Passwords are hashed in a separate pool.
     Auth,
-    /// Sign-in by code, which hashes nothing. It shares the slots of `Auth`, but not its rate limits.
+    /// Requests for a mailed code. They share the slots of `Auth`, but not its rate limits.
     SignIn,
+    /// Requests that enter a mailed code. They are counted apart from those that ask for one, so that
+    /// typing errors do not use up an address's mails.
+    CodeUse,
+    /// Renewing or ending a session. The handler counts the request once it knows whose session it is.
+    Session,
     /// All staff requests.
     Admin,
     /// Files that staff upload. Each is held in memory while it is processed.
@@ -39,13 +44,18 @@ impl Budget {
     /// `Reserved` instead of a budget that crowds can fill: public reads, images, customer routes
     /// and authentication. In all other cases, returns `self`.
     pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
-        match self {
-            Self::PublicRead | Self::Image | Self::Customer | Self::Auth | Self::SignIn
-                if is_first =>
-            {
-                Self::Reserved
-            }
-            other => other,
-        }
+        let is_for_crowds = matches!(self, Self::PublicRead | Self::Image | Self::Customer);
+        if is_first && (is_for_crowds || self.is_auth()) { Self::Reserved } else { self }
+    }
+
+    /// Returns whether the routes sign in, or manage a session.
+    pub(crate) const fn is_auth(self) -> bool {
+        matches!(self, Self::Auth | Self::SignIn | Self::CodeUse | Self::Session)
+    }
+
+    /// Returns whether a request is counted by its account before its address. A buyer who is over their
+    /// own limit then takes nothing from the others at that address.
+    pub(crate) const fn counts_account_first(self) -> bool {
+        matches!(self, Self::Purchase | Self::Payment)
     }
 }

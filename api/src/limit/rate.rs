@@ -11,9 +11,9 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_domain::UserId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
+use firstcome_domain::{SessionId, UserId};
 use governor::clock::{Clock as _, DefaultClock};
 use governor::middleware::StateInformationMiddleware;
 use governor::nanos::Nanos;
@@ -41,6 +41,8 @@ const PER_READ: u32 = 4;
 /// The limit of an IPv6 /48, as a multiple of that of each /64 in it. One customer of a provider may
 /// have all its 65 536 networks, but so may a mobile carrier's phones.
 const PER_NETWORK: u32 = 16;
+
+const TEN_SECONDS: Duration = Duration::from_secs(10);
 
 /// Maximum number of heavy clients that one eviction skips.
 const SPARED_MAX: usize = 8;
@@ -88,13 +90,13 @@ pub struct RateLimits {
     pub customer_account: Option<Rate>,
     /// Requests of staff, per account.
     pub admin_account: Option<Rate>,
-    /// Sign-up, login and the steps before them, per address.
+    /// Sign-up, login and the steps before them, per address. Renewals and logouts, per session.
     pub auth_ip: Option<Rate>,
     /// Sign-up, login and the steps before them, per e-mail address.
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
-    /// Requests for sign-in codes and logins with them, per address.
+    /// Requests for sign-in codes, per address. Logins with them have a separate limit of the same size.
     pub sign_in_ip: Option<Rate>,
     /// Wrong access codes, per address.
     pub access_code_ip: Option<Rate>,
@@ -111,13 +113,13 @@ pub struct RateLimits {
 impl Default for RateLimits {
     fn default() -> Self {
         const SECOND: Duration = Duration::from_secs(1);
-        const TEN_SECONDS: Duration = Duration::from_secs(10);
         Self {
             public_read_ip: Some(Rate::new(50, SECOND)),
-            purchase_ip: Some(Rate::new(30, TEN_SECONDS)),
+            // A campus or a mobile carrier has hundreds of buyers at one address.
+            purchase_ip: Some(Rate::new(1000, TEN_SECONDS)),
             purchase_account: Some(Rate::new(5, TEN_SECONDS)),
             // Twice as many as orders: paying takes two requests.
-            payment_ip: Some(Rate::new(60, TEN_SECONDS)),
+            payment_ip: Some(Rate::new(2000, TEN_SECONDS)),
             payment_account: Some(Rate::new(10, TEN_SECONDS)),
             customer_account: Some(Rate::new(60, Duration::from_mins(1))),
             admin_account: Some(Rate::new(20, SECOND)),
@@ -134,12 +136,29 @@ impl Default for RateLimits {
     }
 }
 
+impl RateLimits {
+    /// Returns advice about each limit that has the default of releases up to 0.5.0, whose example
+    /// configuration spelled it out.
+    pub(crate) fn advice(&self) -> impl Iterator<Item = String> {
+        let former = [("purchase_ip", self.purchase_ip, 30), ("payment_ip", self.payment_ip, 60)];
+        let kept = former
+            .into_iter()
+            .filter(|(_, rate, count)| *rate == Some(Rate::new(*count, TEN_SECONDS)));
+        kept.map(|(name, _, count)| {
+            format!(
+                "limits.{name} is {count}/10s, an old default that refuses most buyers at a campus or a \
+                 mobile carrier, who share one address: remove it. Each account still has its own limit."
+            )
+        })
+    }
+}
+
 /// Checks whether a request that failed with `code` should not count against its rate limits. That
 /// holds for `auth_busy`, and for authentication requests that met an overloaded or unavailable
 /// node. The login limits are so tight that a few retries would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
-    code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
+    code == Code::AuthBusy || (budget.is_auth() && is_unavailable)
 }
 
 /// When each client's bucket will be full again, for clients whose bucket is not.
@@ -294,7 +313,7 @@ impl Checked<'_> {
     }
 
     /// Returns whether the request exceeded the limit.
-    pub(super) const fn is_over(&self) -> bool {
+    pub(crate) const fn is_over(&self) -> bool {
         self.is_over
     }
 
@@ -323,12 +342,16 @@ pub(crate) struct Limits {
     purchase_account: Option<Limit>,
     payment_ip: Option<Limit>,
     payment_account: Option<Limit>,
+    /// These two count the requests without a valid token.
+    purchase_stranger: Option<Limit>,
+    payment_stranger: Option<Limit>,
     customer_account: Option<Limit>,
     admin_account: Option<Limit>,
     auth_ip: Option<Limit>,
     auth_account: Option<Limit>,
     verification_ip: Option<Limit>,
     sign_in_ip: Option<Limit>,
+    code_use_ip: Option<Limit>,
     pub(super) access_code_ip: Option<Limit>,
     pub(super) access_code_account: Option<Limit>,
 }
@@ -347,12 +370,15 @@ impl Limits {
             purchase_account: limit("purchase-account", limits.purchase_account),
             payment_ip: limit("payment-ip", limits.payment_ip),
             payment_account: limit("payment-account", limits.payment_account),
+            purchase_stranger: limit("purchase-ip", limits.purchase_ip),
+            payment_stranger: limit("payment-ip", limits.payment_ip),
             customer_account: limit("customer-account", limits.customer_account),
             admin_account: limit("admin-account", limits.admin_account),
             auth_ip: anonymous("auth-ip", limits.auth_ip),
             auth_account: limit("auth-account", limits.auth_account),
             verification_ip: anonymous("verification-ip", limits.verification_ip),
             sign_in_ip: anonymous("sign-in-ip", limits.sign_in_ip),
+            code_use_ip: anonymous("sign-in-ip", limits.sign_in_ip),
             access_code_ip: limit("access-code-ip", limits.access_code_ip),
             access_code_account: limit("access-code-account", limits.access_code_account),
         }
@@ -364,11 +390,27 @@ impl Limits {
         Some(self.of_address(budget)?.check_address(address))
     }
 
-    /// Counts a public read by a top-priority user, such as a buyer with an order, against a bucket
-    /// for that user at the per-address rate. Other visitors on the same network thus cannot use it
-    /// up. Returns `None` if that limit is disabled.
-    pub(crate) fn check_own_reads(&self, user: UserId) -> Option<Checked<'_>> {
-        Some(self.public_read_ip.as_ref()?.check(Client::Account(user)))
+    /// Counts a purchase or payment without a valid token against its address, apart from the
+    /// signed-in buyers there. Returns `None` if there is no such limit.
+    pub(crate) fn check_stranger(&self, budget: Budget, address: IpAddr) -> Option<Checked<'_>> {
+        let limit = if budget == Budget::Purchase {
+            &self.purchase_stranger
+        } else {
+            &self.payment_stranger
+        };
+        Some(limit.as_ref()?.check_address(address))
+    }
+
+    /// Counts a user's public read or picture in a bucket of their own, at the rate of an address.
+    /// Other visitors on the same network thus cannot use it up. Returns `None` if that limit is
+    /// disabled.
+    pub(crate) fn check_own_reads(&self, budget: Budget, user: UserId) -> Option<Checked<'_>> {
+        Some(self.of_address(budget)?.check(Client::Account(user)))
+    }
+
+    /// Counts a renewal or logout against its session. Returns `None` if the limit is disabled.
+    pub(crate) fn check_session(&self, session: SessionId) -> Option<Checked<'_>> {
+        Some(self.auth_ip.as_ref()?.check(Client::Session(session)))
     }
 
     fn of_address(&self, budget: Budget) -> Option<&Limit> {
@@ -380,7 +422,9 @@ impl Limits {
             Budget::Payment => &self.payment_ip,
             Budget::Auth => &self.auth_ip,
             Budget::SignIn => &self.sign_in_ip,
+            Budget::CodeUse => &self.code_use_ip,
             Budget::Unbounded
+            | Budget::Session
             | Budget::ClusterStatus
             | Budget::StateHash
             | Budget::Customer
@@ -411,6 +455,8 @@ impl Limits {
             | Budget::Image
             | Budget::Callback
             | Budget::SignIn
+            | Budget::CodeUse
+            | Budget::Session
             | Budget::Reserved => &None,
         };
         limit.as_ref()
@@ -423,6 +469,13 @@ impl Limits {
         }
         if let (Some(limit), Some(caller)) = (self.of_account(budget), caller) {
             limit.refund(Client::of(caller));
+        }
+    }
+
+    /// Takes back what [`Self::check_session`] counted.
+    pub(crate) fn refund_session(&self, session: SessionId) {
+        if let Some(limit) = &self.auth_ip {
+            limit.refund(Client::Session(session));
         }
     }
 

@@ -251,9 +251,10 @@ async fn admit<'a>(
         return Err(Problem::new(Code::UriTooLong));
     }
     let has_keyring = route.permission == Permission::Open || app.keyring.follow()?;
-    let caller = authenticate(app, route, peer, &parts.headers).await?;
-    known.caller = caller;
-    known.limits.check_caller(app, route, caller)?;
+    let caller = authenticate(app, route, peer, &parts.headers).await;
+    known.caller = caller.as_ref().ok().copied().flatten();
+    known.limits.check_caller(app, route, known.caller)?;
+    let caller = caller?;
     let priority = match visit {
         Some(priority) => priority,
         None => shed(app, route, caller, &parts).await?,

@@ -16,6 +16,7 @@ use http::HeaderMap;
 use super::{bearer, identity, standing};
 use crate::app::App;
 use crate::caller::Caller;
+use crate::limit::kind::Budget;
 
 /// How long a buyer keeps top priority after their order is paid or ended, to see the result.
 const AFTER_ORDER_MS: i64 = 10 * 60_000;
@@ -90,7 +91,7 @@ pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     }
     // No other limit counts these pages, and one order must not allow a flood of them.
     let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
-        if app.limits.check_own_reads(user).is_none_or(|it| it.refusal().is_none()));
+        if app.limits.check_own_reads(Budget::PublicRead, user).is_none_or(|it| it.refusal().is_none()));
     if !is_first {
         shedder.queue_watcher().await;
     }

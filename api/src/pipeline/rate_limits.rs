@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use firstcome_http::{PeerAddress, Priority};
 use http::HeaderMap;
 
+use super::priority;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
@@ -24,9 +25,9 @@ pub(super) struct RateLimits<'a> {
 
 impl<'a> RateLimits<'a> {
     /// Counts the request against the rate limit of the client's address, and fails if that is
-    /// exceeded. Public reads for a top-priority user's page count against that user instead.
-    /// Exempt clients are not counted, and an address that all clients share is counted only on the
-    /// routes that `limited_address` selects.
+    /// exceeded. Exempt clients are not counted, and purchases and payments are left to
+    /// [`Self::check_caller`]. A public read counts against its user instead if it belongs to a
+    /// top-priority page, or if the address is over its limit and the user is signed in.
     pub(super) fn check_client(
         &mut self,
         app: &'a App,
@@ -34,25 +35,48 @@ impl<'a> RateLimits<'a> {
         (peer, headers): (Option<PeerAddress>, &HeaderMap),
         visit: Option<Priority>,
     ) -> Result<(), Problem> {
-        self.address = peer.and_then(|it| app.options.limits.counted(it, headers, route.budget));
-        let limited = self.address.and_then(|address| limited_address(route, address));
-        self.enforce(limited.and_then(|ip| match (visit, route.budget) {
-            (Some(Priority::First(user)), Budget::PublicRead) => app.limits.check_own_reads(user),
-            _ => app.limits.check_address(route.budget, ip),
-        }))
+        let (limits, budget) = (&app.limits, route.budget);
+        self.address = peer.and_then(|it| app.options.limits.counted(it, headers, budget));
+        let Some(ip) = self.limited_address(budget).filter(|_| !budget.counts_account_first())
+        else {
+            return Ok(());
+        };
+        if let (Some(Priority::First(user)), Budget::PublicRead) = (visit, budget) {
+            return self.enforce(limits.check_own_reads(budget, user));
+        }
+        let checked = limits.check_address(budget, ip);
+        if matches!(budget, Budget::PublicRead | Budget::Image)
+            && checked.as_ref().is_some_and(Checked::is_over)
+            && let Some(user) = priority::account_of(app, headers)
+        {
+            return self.enforce(limits.check_own_reads(budget, user));
+        }
+        self.enforce(checked)
     }
 
-    /// Counts the request against the rate limit of the caller's account or API key, and fails if
-    /// that is exceeded. Call it after [`Self::check_client`]: clients that are exempt there are
-    /// exempt here too.
+    /// Counts the request against the rate limit of the caller's account or API key, and a purchase or
+    /// payment then against that of its address. Fails if one is exceeded. `caller` is `None` for a
+    /// request without a valid token. Call it after [`Self::check_client`]: clients that are exempt there
+    /// are exempt here too.
     pub(super) fn check_caller(
         &mut self,
         app: &'a App,
         route: &Spec,
         caller: Option<Caller>,
     ) -> Result<(), Problem> {
+        let (limits, budget) = (&app.limits, route.budget);
         let caller = caller.filter(|_| self.address.is_some());
-        self.enforce(caller.and_then(|caller| app.limits.check_account(route.budget, caller)))
+        self.enforce(caller.and_then(|caller| limits.check_account(budget, caller)))?;
+        let Some(ip) = self.limited_address(budget).filter(|_| budget.counts_account_first())
+        else {
+            return Ok(());
+        };
+        let checked = match caller {
+            Some(_) => limits.check_address(budget, ip),
+            None => limits.check_stranger(budget, ip),
+        };
+        // A buyer who waits for the address must not find their own limit used up afterwards.
+        self.enforce(checked).inspect_err(|_| limits.refund(budget, None, caller))
     }
 
     /// Refunds the request to its address and account rate limits if it failed with `auth_busy`, or
@@ -64,10 +88,8 @@ impl<'a> RateLimits<'a> {
         caller: Option<Caller>,
         problem: &Problem,
     ) {
-        if let Some(address) = self.address
-            && is_refunded(route.budget, problem.code())
-        {
-            app.limits.refund(route.budget, limited_address(route, address), caller);
+        if self.address.is_some() && is_refunded(route.budget, problem.code()) {
+            app.limits.refund(route.budget, self.limited_address(route.budget), caller);
             self.tightest = None;
         }
     }
@@ -79,13 +101,11 @@ impl<'a> RateLimits<'a> {
         self.tightest = tighter(self.tightest.take(), checked);
         refusal.map_or(Ok(()), Err)
     }
-}
 
-/// Returns the IP address to rate-limit a request by. If all clients share that address because a
-/// proxy hides theirs, returns `None` except on routes that check passwords or send mail. Limiting
-/// the other routes would let a stranger lock out logged-in users and payment callbacks.
-fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
-    let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
-        && !matches!(route.operation.name, "refresh_session" | "log_out");
-    (!address.is_shared || is_open_to_abuse).then_some(address.ip)
+    /// Returns the IP address to rate-limit the request by. If all clients share that address because a
+    /// proxy hides theirs, returns `None` except on routes that check passwords or send mail. Limiting
+    /// the other routes would let a stranger lock out logged-in users and payment callbacks.
+    fn limited_address(&self, budget: Budget) -> Option<IpAddr> {
+        self.address.filter(|it| !it.is_shared || budget.is_auth()).map(|it| it.ip)
+    }
 }

@@ -220,12 +220,12 @@ async fn an_upgraded_cluster_has_it_off_until_staff_switch_it_on() {
 }
 
 #[tokio::test]
-async fn one_ip_address_has_a_limit_of_its_own_for_both_routes() {
+async fn one_ip_address_has_a_limit_of_its_own_for_each_route() {
     let hourly = |count| Some(Rate::new(count, Duration::from_hours(1)));
     let limits = RateLimits {
         loopback: true,
         auth_ip: hourly(1),
-        sign_in_ip: hourly(40),
+        sign_in_ip: hourly(20),
         ..RateLimits::default()
     };
     let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;

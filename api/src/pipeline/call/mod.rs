@@ -31,6 +31,8 @@ pub(crate) use self::respond::PageRequest;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
+use crate::limit::kind::Budget;
+use crate::limit::rate::is_refunded;
 use crate::openapi::spec::{IfMatch, Spec};
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
@@ -38,6 +40,7 @@ use crate::request::json::Json;
 use crate::request::query::Query;
 use crate::request::{body, language};
 use crate::response::stream;
+use firstcome_domain::SessionId;
 use firstcome_i18n::Locale;
 
 /// A request that passed all checks of the pipeline.
@@ -218,6 +221,30 @@ impl Call {
     pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
         let checked = self.address.and_then(|client| self.app.limits.check_mail(client.ip));
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Counts a renewal or logout against its session, and then runs it. A request that meets an
+    /// unavailable node is not counted.
+    pub(crate) async fn limit_session<T>(
+        &self,
+        session: SessionId,
+        work: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<T, Problem> {
+        let checked = self.address.and_then(|_| self.app.limits.check_session(session));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)?;
+        work.await.inspect_err(|problem| {
+            if is_refunded(self.route.budget, problem.code()) {
+                self.app.limits.refund_session(session);
+            }
+        })
+    }
+
+    /// Counts a renewal or logout without a valid token against the login limit of the client's IP
+    /// address. Returns `rate_limited` if that is exceeded, and otherwise `invalid`.
+    pub(crate) fn limit_invalid_token(&self, invalid: Problem) -> Problem {
+        let own = self.address.filter(|client| !client.is_shared);
+        let checked = own.and_then(|client| self.app.limits.check_address(Budget::Auth, client.ip));
+        checked.and_then(|checked| checked.refusal()).unwrap_or(invalid)
     }
 
     /// Returns the current time on the clock of the replicated log, as this node sees it.

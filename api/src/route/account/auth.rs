@@ -78,11 +78,11 @@ routes! {
 
     /// Renews a session. The same token gives the same successor for 5 minutes, while that is
     /// unused (30 seconds at feature level 1); later, it ends the session.
-    refresh_session { status: 200, codes: &[TokenInvalid, TokenRevoked, SessionReuse] } => refresh;
+    refresh_session { budget: Session, status: 200, codes: &[TokenInvalid, TokenRevoked, SessionReuse] } => refresh;
 
     /// Ends the session of the access token, on every node. Repeatable.
     log_out {
-        key: KeyRule::Lenient,
+        budget: Session, key: KeyRule::Lenient,
         status: 204, body_optional: true, codes: &[TokenMissing, TokenInvalid, TokenExpired],
     } => log_out;
 
@@ -192,7 +192,11 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
 async fn refresh(call: Call) -> Result<ApiResponse, Problem> {
     let RefreshRequest { refresh_token } = call.json()?;
     let ring = call.ring()?;
-    let invalid = || Problem::new(Code::TokenInvalid).detail("This is not a refresh token.");
+    let invalid = || {
+        call.limit_invalid_token(
+            Problem::new(Code::TokenInvalid).detail("This is not a refresh token."),
+        )
+    };
     let is_ours =
         |token: &RefreshToken<'_>| ring.own.refresh.all().any(|(_, mac)| token.verify(mac.clone()));
     let token = RefreshToken::parse(&refresh_token).filter(is_ours);
@@ -201,15 +205,18 @@ async fn refresh(call: Call) -> Result<ApiResponse, Problem> {
     let rotate = SessionRotate { id, generation: token.generation };
     let principal = id.to_string();
     let action = Action::SessionRotate(rotate);
-    let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), action).await?;
+    let reply = call
+        .limit_session(id, call.propose_as(Actor::Anyone, principal.as_bytes(), action))
+        .await?;
     call.wrote(&tokens_of(&call, decided_session(&reply)?)?, &reply)
 }
 
 /// Closes the session of the request's token. Verifies the token but not that its session is open,
 /// so that logging out twice succeeds.
 async fn log_out(call: Call) -> Result<ApiResponse, Problem> {
-    let bearer = pipeline::bearer(&call.app, &call.headers)?;
-    let bearer = bearer.ok_or_else(|| Problem::new(Code::TokenMissing))?;
+    let bearer = pipeline::bearer(&call.app, &call.headers)
+        .and_then(|bearer| bearer.ok_or_else(|| Problem::new(Code::TokenMissing)))
+        .map_err(|problem| call.limit_invalid_token(problem))?;
     let EmptyBody {} = call.json()?;
     let Bearer::Session(SessionClaim { user, session: id, life, .. }) = bearer else {
         let detail = "Only the token of a session can log out.";
@@ -218,7 +225,8 @@ async fn log_out(call: Call) -> Result<ApiResponse, Problem> {
     life.check(call.now())?;
     let close = Action::SessionClose(SessionClose { id: seeded::closed(id), user });
     let principal = user.to_string();
-    let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), close).await?;
+    let reply =
+        call.limit_session(id, call.propose_as(Actor::Anyone, principal.as_bytes(), close)).await?;
     call.wrote(&(), &reply)
 }
 

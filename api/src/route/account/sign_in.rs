@@ -40,7 +40,7 @@ routes! {
 
     /// Signs in with a mailed code, and creates the account if there is none. The code works once.
     /// For 10 minutes, the same `Idempotency-Key` returns the same session.
-    log_in_with_code { status: 200, codes: &[EmailCodeInvalid, IdInUse] } => log_in;
+    log_in_with_code { budget: CodeUse, status: 200, codes: &[EmailCodeInvalid, IdInUse] } => log_in;
 }
 
 async fn request(call: Call) -> Result<ApiResponse, Problem> {

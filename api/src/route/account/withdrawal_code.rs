@@ -33,6 +33,7 @@ routes! {
 
     /// Withdraws from the contract with a mailed code instead of a login.
     withdraw_with_code {
+        budget: CodeUse,
         key: KeyRule::Required,
         codes: &[EmailCodeInvalid, NotFound, Archived, WithdrawalOff, NothingToWithdraw, HandledElsewhere],
     } => withdraw;

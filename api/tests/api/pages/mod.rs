@@ -1,6 +1,7 @@
 //! The shop's pages as a browser without script uses them: links, forms and cookies.
 
 mod account;
+mod campus;
 mod checkout;
 mod console;
 mod console_admission;

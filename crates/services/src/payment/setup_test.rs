@@ -127,7 +127,7 @@ impl Providers {
                 .or_else(|| awaits_webhook(rows).then_some(NO_WEBHOOK))
         });
         let has_former_rate = self.options.external.limits.rate == FORMER_EXTERNAL_RATE;
-        let rate = (has_former_rate && self.offers(Provider::External)).then_some(
+        let rate = has_former_rate.then_some(
             "payments.external.rate is 2, an old default at which 1,000 buyers wait ten minutes for their \
              links: remove it, so that the other shop's speed sets the pace.",
         );

@@ -305,10 +305,12 @@ impl Visit {
         let mut request = encode(call, "", token).map_err(|_| PageError::NotFound)?.map(Body::from);
         let headers = request.headers_mut();
         headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
-        // Forward the client's address, so that rate limits apply as if the browser had called the
-        // API.
-        for value in self.headers.get_all("x-forwarded-for") {
-            headers.append("x-forwarded-for", value.clone());
+        // Forward the client's address and cookies, so that rate limits apply as if the browser had
+        // called the API. Cookies grant nothing there.
+        for name in [header::HeaderName::from_static("x-forwarded-for"), header::COOKIE] {
+            for value in self.headers.get_all(&name) {
+                headers.append(&name, value.clone());
+            }
         }
         request.extensions_mut().insert(priority);
         if let Some(peer) = self.peer {

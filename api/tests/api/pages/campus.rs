@@ -1,0 +1,145 @@
+//! Hundreds of buyers behind one IP address, under the default rate limits.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use firstcome_api::{ApiOptions, Rate, RateLimits};
+use futures_util::{StreamExt as _, stream};
+use serde_json::{Value, json};
+
+use super::Browser;
+use crate::accounts::{logged_in, post, signed_up};
+use crate::mail::until;
+use crate::order_mails::Mail;
+use crate::site::{Site, path};
+
+const BUYERS: usize = 300;
+/// Enough to exceed every former limit, without overloading a debug build.
+const AT_ONCE: usize = 30;
+
+async fn shop(limits: RateLimits) -> (Site, Value) {
+    let limits = RateLimits { loopback: true, ..limits };
+    let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
+    let product = site.product_of("Lamp", 900, &json!({ "no_shipping": true })).await;
+    let sale = site.sale_of(&product, json!({ "units": 900, "per_customer_limit": 9 })).await;
+    (site, sale)
+}
+
+fn email(number: usize) -> String {
+    format!("student{number}@example.com")
+}
+
+/// Returns the codes that have been mailed, by recipient.
+fn codes(site: &Site) -> BTreeMap<String, String> {
+    let code_of = |mail: &String| {
+        let to = mail.lines().find_map(|line| line.strip_prefix("To: "))?;
+        let is_code = |line: &&str| line.len() == 8 && line.bytes().all(|it| it.is_ascii_digit());
+        Some((to.to_owned(), Mail::parse(mail).0.lines().find(is_code)?.to_owned()))
+    };
+    site.mails().iter().filter_map(code_of).collect()
+}
+
+/// Regression test: 38 of 300 got their click through, and typing errors locked others out.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_hundred_buyers_sign_in_and_buy_although_some_mistype() {
+    let (site, sale) = shop(RateLimits::default()).await;
+    let asking = stream::iter(0..BUYERS).map(async |number| {
+        let mut browser = Browser::new(&site);
+        browser.open(&format!("/login?next={}", path(&sale, "/sales", ""))).await;
+        browser.submit("/login/code", &[("email", &email(number))]).await;
+        assert_eq!(browser.status, 200, "{}", browser.page);
+        (number, browser)
+    });
+    let browsers: Vec<_> = asking.buffer_unordered(AT_ONCE).collect().await;
+    until("all codes are mailed", async || site.mails().len() >= BUYERS).await;
+    let codes = codes(&site);
+    let buying =
+        stream::iter(browsers).for_each_concurrent(AT_ONCE, async |(number, mut browser)| {
+            if number % 5 == 0 {
+                browser.submit("/login/code-session", &[("code", "00000000")]).await;
+            }
+            browser.submit("/login/code-session", &[("code", &codes[&email(number)])]).await;
+            browser.submit("/orders", &[]).await;
+            assert!(
+                browser.path.starts_with("/orders/ord_"),
+                "{}: {}",
+                browser.status,
+                browser.page
+            );
+            assert_eq!(browser.status, 200, "{}", browser.page);
+        });
+    buying.await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn neither_a_stranger_nor_an_impatient_buyer_uses_up_the_orders_of_an_address() {
+    let hourly = |count| Some(Rate::new(count, Duration::from_hours(1)));
+    let limits =
+        RateLimits { purchase_ip: hourly(4), purchase_account: hourly(2), ..RateLimits::default() };
+    let (site, sale) = shop(limits).await;
+    let (mut strangers, mut buyers) = (Vec::new(), Vec::new());
+    for _ in 0..6 {
+        strangers.push(site.post("/v1/orders").token("forged").send().await.status);
+    }
+    for (key, user) in [1, 1, 1, 1, 1, 2, 3, 4].into_iter().enumerate() {
+        buyers.push(site.order(user, &format!("key-{key}"), &sale, 1).send().await.status);
+    }
+    assert_eq!(strangers, [401, 401, 401, 401, 429, 429]);
+    // A second unpaid order is a conflict, and counts like the first.
+    assert_eq!(buyers, [201, 409, 429, 429, 429, 201, 201, 429], "the operator's limit holds");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_signed_in_buyer_reads_on_when_the_address_is_over_its_limit() {
+    let public_read_ip = Some(Rate::new(20, Duration::from_hours(1)));
+    let (site, sale) = shop(RateLimits { public_read_ip, ..RateLimits::default() }).await;
+    while site.get("/v1/time").send().await.status != 429 {}
+    let mut browser = Browser::of_customer(&site, 1);
+    browser.open(&path(&sale, "/sales", "")).await;
+    assert_eq!(browser.status, 200, "{}", browser.page);
+    let read = async |user| site.get("/v1/time").token(&site.customer(user)).send().await.status;
+    for _ in 0..20 {
+        assert_eq!(read(2).await, 200);
+    }
+    assert_eq!([read(2).await, read(3).await], [429, 200]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
+    let auth_ip = Some(Rate::new(6, Duration::from_hours(1)));
+    let (site, _) = shop(RateLimits { auth_ip, ..RateLimits::default() }).await;
+    signed_up(&site, &email(0)).await;
+    let sessions = [logged_in(&site, &email(0)).await, logged_in(&site, &email(0)).await];
+    let renew = async |tokens: &Value| {
+        let body = json!({ "refresh_token": tokens["refresh_token"] });
+        post(&site, "/v1/auth/refresh", &body).send().await
+    };
+    let forged = json!({ "refresh_token": "forged" });
+    renew(&forged).await.is_problem(401, "token_invalid");
+    renew(&forged).await.is_problem(429, "rate_limited");
+    for mut tokens in sessions {
+        for _ in 0..6 {
+            tokens = renew(&tokens).await.is(200);
+        }
+        renew(&tokens).await.is_problem(429, "rate_limited");
+    }
+}
+
+#[tokio::test]
+async fn doctor_names_a_limit_that_is_set_to_its_old_default() {
+    let named = async |limits| {
+        let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
+        let found = site.get("/v1/cluster/diagnosis").token(&site.admin()).send().await.is(200);
+        ["limits.purchase_ip", "limits.payment_ip"]
+            .map(|it| found["advice"].to_string().contains(it))
+    };
+    let rate = |count| Some(Rate::new(count, Duration::from_secs(10)));
+    let of = |purchases, payments| RateLimits {
+        purchase_ip: rate(purchases),
+        payment_ip: rate(payments),
+        ..RateLimits::default()
+    };
+    assert_eq!(named(RateLimits::default()).await, [false, false]);
+    assert_eq!(named(of(30, 60)).await, [true, true]);
+    assert_eq!(named(of(31, 60)).await, [false, true]);
+}
