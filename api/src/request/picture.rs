@@ -18,7 +18,7 @@ const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
 /// Inspects an uploaded picture, and builds the command that registers it with its format, size and
 /// an id derived from its hash. Fails unless the file is a complete JPEG, PNG or WebP of at most
-/// 100 megapixels.
+/// 100 megapixels, which can be decoded within the limit on memory.
 pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     let refused = |detail: &str| Problem::new(Code::UnsupportedMediaType).detail(detail);
     let (format, is_whole) = if file.starts_with(b"\xff\xd8\xff") {
@@ -41,6 +41,9 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
         let detail = "A picture may have at most 100 megapixels.";
         return Err(Problem::new(Code::BodyTooLarge).detail(detail));
     }
+    firstcome_pictures::check_size(file).map_err(|limit| {
+        Problem::new(Code::BodyTooLarge).detail(format!("Scale this picture down: {limit}."))
+    })?;
     let hash: [u8; 32] = Sha256::digest(file).into();
     let id = ImageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()));
     let bytes = u32::try_from(file.len()).unwrap_or(u32::MAX);

@@ -12,8 +12,14 @@ use parking_lot::Mutex;
 
 use crate::limit::budget::SMALL_BODY_BYTES;
 
-/// At most 32 MiB.
-const CHUNKS_MAX: usize = 512;
+/// Enough for all sizes of three products with eight photos each.
+const BYTES_MAX: usize = 8 << 20;
+
+/// Returns what a chunk counts against [`BYTES_MAX`]. The minimum bounds the number of chunks, which an
+/// eviction may have to search.
+fn cost(chunk: &[u8]) -> usize {
+    chunk.len().max(8 << 10)
+}
 
 /// A picture, and the number of a chunk.
 type Key = (ImageId, u8);
@@ -27,6 +33,7 @@ struct Chunks {
     by_key: HashMap<Key, Arc<[u8]>>,
     /// The oldest first.
     order: VecDeque<Key>,
+    bytes: usize,
 }
 
 impl PictureCache {
@@ -53,20 +60,21 @@ impl PictureCache {
     }
 
     /// Caches a chunk, and returns it with `true`. If `key` is already cached, returns that copy
-    /// instead. A full cache evicts its oldest chunk that is not being sent. If all are being sent,
+    /// instead. A full cache evicts its oldest chunks that are not being sent. If all are being sent,
     /// caches nothing and returns the chunk with `false`.
     fn keep(&self, key: Key, chunk: Arc<[u8]>) -> (Arc<[u8]>, bool) {
-        let Chunks { by_key, order } = &mut *self.0.lock();
+        let Chunks { by_key, order, bytes } = &mut *self.0.lock();
         if let Some(known) = by_key.get(&key) {
             return (Arc::clone(known), true);
         }
-        if order.len() == CHUNKS_MAX {
+        while *bytes + cost(&chunk) > BYTES_MAX {
             let unread = order.iter().position(|it| Arc::strong_count(&by_key[it]) == 1);
             let Some(oldest) = unread.and_then(|at| order.remove(at)) else {
                 return (chunk, false);
             };
-            by_key.remove(&oldest);
+            *bytes -= by_key.remove(&oldest).map_or(0, |it| cost(&it));
         }
+        *bytes += cost(&chunk);
         order.push_back(key);
         by_key.insert(key, Arc::clone(&chunk));
         (chunk, true)
@@ -80,6 +88,7 @@ mod tests {
     /// Regression test: 700 unread responses to one address blocked all pictures.
     #[test]
     fn readers_share_a_chunk_and_nobody_waits_when_all_are_being_read() {
+        const CHUNKS_MAX: usize = BYTES_MAX / 20_000;
         let cache = PictureCache::default();
         let get = |picture: usize, offset| {
             cache.get((ImageId::new(picture as u128), 0), offset, || Some(vec![7; 20_000])).unwrap()

@@ -97,7 +97,7 @@ impl StaticFile {
 impl ApiResponse {
     /// A JSON response with the route's status.
     pub(crate) fn json<T: Serialize>(route: &Spec, body: &T) -> Result<Self, Problem> {
-        let mut bytes = Vec::with_capacity(1024);
+        let mut bytes = Vec::with_capacity(2048);
         serde_json::to_writer(&mut bytes, body).map_err(|_| Problem::new(Code::Internal))?;
         let body =
             if matches!(route.operation.success, Success::Empty) { Vec::new() } else { bytes };

@@ -115,6 +115,12 @@ async fn what_is_no_whole_picture_is_refused() {
     for file in [huge, png(1, IMAGE_BYTES_MAX + 1)] {
         upload(&site, &file).send().await.is_problem(413, "body_too_large");
     }
+    let mut long = Vec::new();
+    let mut writer = png::Encoder::new(&mut long, 30_000_000, 1).write_header().unwrap();
+    writer.write_chunk(png::chunk::IDAT, &[0x78, 0x9c]).unwrap();
+    drop(writer);
+    let refused = upload(&site, &long).send().await.is_problem(413, "body_too_large");
+    assert!(refused["detail"].as_str().unwrap().contains("65535 pixels on a side"), "{refused}");
     let by_customer = site.post(IMAGES).token(&site.customer(1)).raw("image/png", whole);
     by_customer.send().await.is_problem(403, "permission_denied");
     assert_eq!(listed(&site, IMAGES).await.len(), 0);

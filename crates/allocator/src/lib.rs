@@ -4,7 +4,9 @@
 //! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` says what both gain.
 
 use std::alloc::{GlobalAlloc, Layout};
+use std::cell::Cell;
 use std::ffi::c_long;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libmimalloc_sys::{mi_collect, mi_malloc, mi_option_set_default, mi_option_t, mi_realloc};
 use mimalloc::MiMalloc;
@@ -15,6 +17,11 @@ const NATURAL_ALIGN: usize = 16;
 /// `mi_option_purge_delay` in `mimalloc.h`, which the bindings leave out.
 const PURGE_DELAY: mi_option_t = 15;
 const PURGE_DELAY_MS: c_long = 10_000;
+const UNPURGED_BYTES_MAX: usize = 1 << 20;
+
+/// A purchase allocates no block of this size, and a chunk of a picture is larger.
+const LARGE_BLOCK_BYTES: usize = 48 << 10;
+const UNCOLLECTED_BYTES_MAX: usize = 256 << 10;
 
 /// mimalloc, without its slower calls for aligned blocks where every block is aligned anyway.
 #[derive(Debug)]
@@ -25,11 +32,33 @@ const fn is_natural(size: usize, align: usize) -> bool {
     align <= NATURAL_ALIGN && align <= size
 }
 
+/// Has a thread hand its empty pages back to mimalloc whenever it has allocated a few large blocks.
+///
+/// Each thread has pages of its own, and sees blocks that other threads have freed only when it looks for
+/// them. By itself it does so after thousands of allocations. That is too late for pictures, whose blocks
+/// are large, and pass through many threads.
+#[inline]
+#[expect(unsafe_code, reason = "mimalloc has no other way to collect")]
+fn collect_if_due(size: usize) {
+    thread_local! {
+        static UNCOLLECTED: Cell<usize> = const { Cell::new(0) };
+    }
+    if size >= LARGE_BLOCK_BYTES {
+        UNCOLLECTED.set(UNCOLLECTED.get().saturating_add(size));
+        if UNCOLLECTED.get() >= UNCOLLECTED_BYTES_MAX {
+            UNCOLLECTED.set(0);
+            // SAFETY: it touches no block that is in use, and allocates nothing through this allocator.
+            unsafe { mi_collect(false) }
+        }
+    }
+}
+
 #[expect(unsafe_code, reason = "every allocator is")]
 // SAFETY: all blocks come from mimalloc, which frees and resizes them whichever call made them.
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        collect_if_due(layout.size());
         // SAFETY: the caller's promises are passed on, and a natural block has the alignment.
         unsafe {
             if is_natural(layout.size(), layout.align()) {
@@ -42,6 +71,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+        collect_if_due(size);
         // SAFETY: as above.
         unsafe {
             if is_natural(size, layout.align()) {
@@ -54,6 +84,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        collect_if_due(layout.size());
         // SAFETY: the caller's promises are passed on.
         unsafe { MiMalloc.alloc_zeroed(layout) }
     }
@@ -81,6 +112,16 @@ pub fn delay_purges() {
 pub fn purge() {
     // SAFETY: any thread may call it at any time, and it touches no block that is in use.
     unsafe { mi_collect(true) }
+}
+
+/// Records that this many bytes of pictures have passed through memory, and purges after each MiB.
+/// Their buffers are large and soon freed, so ten seconds of them would take more memory than all else.
+pub fn purge_after(bytes: usize) {
+    static UNPURGED: AtomicUsize = AtomicUsize::new(0);
+    if UNPURGED.fetch_add(bytes, Ordering::Relaxed) + bytes >= UNPURGED_BYTES_MAX {
+        UNPURGED.store(0, Ordering::Relaxed);
+        purge();
+    }
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 
 mod colour;
 mod encode;
+mod memory;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ use std::panic::{UnwindSafe, catch_unwind};
 use firstcome_domain::image::ImageFormat;
 use firstcome_domain::image::sizes::Size;
 
+use crate::memory::{DECODING_MIB_MAX, SIDE_MAX};
 use crate::source::Source;
 
 /// The limits of one size.
@@ -59,7 +61,9 @@ pub struct ResizedFile {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Decoding it would take too much memory.
-    #[error("it has too many pixels to be decoded")]
+    #[error(
+        "a picture may have at most {SIDE_MAX} pixels on a side, and take at most {DECODING_MIB_MAX} MiB to decode"
+    )]
     TooLarge,
     /// A size would show only the first frame.
     #[error("it is animated")]
@@ -103,6 +107,14 @@ pub fn make_sizes(file: &[u8]) -> Result<Vec<ResizedFile>, Error> {
         }
         Ok(sizes)
     })
+}
+
+/// Fails with `TooLarge` if [`make_sizes`] would. Reads only the header, and ignores all other faults.
+pub fn check_size(file: &[u8]) -> Result<(), Error> {
+    let opened = catching_panics(|| {
+        memory::open(file, image::guess_format(file).map_err(Error::library)?).map(drop)
+    });
+    if matches!(opened, Err(Error::TooLarge)) { opened } else { Ok(()) }
 }
 
 /// Returns whether [`make_sizes`] will catch a panic of this thread, so that it need not end the

@@ -1,4 +1,4 @@
-//! Decodes a picture within a limit on memory, and scales it.
+//! Decodes a picture, and scales it.
 
 use std::io::Cursor;
 use std::sync::Arc;
@@ -7,17 +7,11 @@ use image::codecs::png::PngDecoder;
 use image::codecs::webp::WebPDecoder;
 use image::imageops::FilterType;
 use image::metadata::Orientation;
-use image::{
-    DynamicImage, GenericImageView as _, ImageDecoder as _, ImageFormat, ImageReader, Limits,
-};
+use image::{DynamicImage, GenericImageView as _, ImageDecoder as _, ImageFormat};
 use moxcms::{Layout, Transform8BitExecutor};
 
 use crate::encode::OPAQUE_FROM;
-use crate::{Error, Target, colour};
-
-const PIXELS_MAX: u64 = 32_000_000;
-/// The most memory for the decoded pixels. Some decoders need twice as much again while they work.
-const DECODED_BYTES_MAX: u64 = 128 << 20;
+use crate::{Error, Target, colour, memory};
 
 /// A decoded picture, upright and no larger than the largest size.
 pub(crate) struct Source {
@@ -36,27 +30,16 @@ impl Source {
     /// animated or oversized pictures, and for colours that cannot be converted to sRGB.
     pub(crate) fn decode(file: &[u8], largest: &Target) -> Result<Self, Error> {
         let format = image::guess_format(file).map_err(Error::library)?;
-        let mut limits = Limits::default();
-        limits.max_alloc = Some(DECODED_BYTES_MAX);
-        if is_animated(file, format, limits.clone()).map_err(Error::library)? {
+        let mut decoder = memory::open(file, format)?;
+        if is_animated(file, format).map_err(Error::library)? {
             return Err(Error::Animated);
-        }
-        let mut reader = ImageReader::with_format(Cursor::new(file), format);
-        reader.limits(limits);
-        let mut decoder = reader.into_decoder().map_err(Error::library)?;
-        let (width, height) = decoder.dimensions();
-        if u64::from(width) * u64::from(height) > PIXELS_MAX
-            || decoder.total_bytes() > DECODED_BYTES_MAX
-        {
-            return Err(Error::TooLarge);
         }
         // Browsers ignore metadata that is damaged, and show the picture all the same.
         let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
         let profile = decoder.icc_profile().ok().flatten();
 
-        let whole = premultiplied(DynamicImage::from_decoder(decoder).map_err(Error::library)?);
-        let mut pixels = scale(&whole, largest.fit((width, height)));
-        drop(whole);
+        let size = largest.fit(decoder.dimensions());
+        let mut pixels = reduce(DynamicImage::from_decoder(decoder).map_err(Error::library)?, size);
         pixels.apply_orientation(orientation);
         let layout = if pixels.has_alpha() { Layout::Rgba } else { Layout::Rgb };
         let to_srgb = colour::to_srgb((file, format), profile.as_deref(), layout)?;
@@ -98,18 +81,19 @@ impl Source {
     }
 }
 
-fn is_animated(file: &[u8], format: ImageFormat, limits: Limits) -> image::ImageResult<bool> {
+fn is_animated(file: &[u8], format: ImageFormat) -> image::ImageResult<bool> {
     match format {
-        ImageFormat::Png => PngDecoder::with_limits(Cursor::new(file), limits)?.is_apng(),
+        ImageFormat::Png => PngDecoder::with_limits(Cursor::new(file), memory::limits())?.is_apng(),
         ImageFormat::WebP => Ok(WebPDecoder::new(Cursor::new(file))?.has_animation()),
         _ => Ok(false),
     }
 }
 
-/// Converts to RGB, or to premultiplied RGBA if any pixel is visibly transparent.
-fn premultiplied(picture: DynamicImage) -> DynamicImage {
+/// Scales a picture to `size`, as RGB, or as premultiplied RGBA if any pixel is visibly transparent. It
+/// is converted to RGB only after scaling, to avoid a second copy at its full size.
+fn reduce(picture: DynamicImage, size: (u32, u32)) -> DynamicImage {
     if !picture.has_alpha() {
-        return picture.into_rgb8().into();
+        return scale(&picture, size).into_rgb8().into();
     }
     let (mut rgba, mut is_opaque) = (picture.into_rgba8(), true);
     for pixel in rgba.pixels_mut().filter(|it| it[3] < u8::MAX) {
@@ -119,7 +103,7 @@ fn premultiplied(picture: DynamicImage) -> DynamicImage {
             *colour = u8::try_from((u16::from(*colour) * alpha + 127) / 255).unwrap_or(u8::MAX);
         }
     }
-    let picture = DynamicImage::from(rgba);
+    let picture = scale(&rgba.into(), size);
     if is_opaque { picture.into_rgb8().into() } else { picture }
 }
 
@@ -128,5 +112,9 @@ fn premultiplied(picture: DynamicImage) -> DynamicImage {
 fn scale(picture: &DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
     let is_far_larger = picture.width() > 2 * width && picture.height() > 2 * height;
     let reduced = is_far_larger.then(|| picture.thumbnail_exact(2 * width, 2 * height));
-    reduced.as_ref().unwrap_or(picture).resize_exact(width, height, FilterType::CatmullRom)
+    let scaled =
+        reduced.as_ref().unwrap_or(picture).resize_exact(width, height, FilterType::CatmullRom);
+    // Scaling has just freed a buffer of several times the picture's size.
+    firstcome_allocator::purge_after(picture.as_bytes().len());
+    scaled
 }

@@ -188,10 +188,71 @@ fn pictures_that_cannot_be_reduced_faithfully_are_refused() {
         drop(writer);
         file
     };
-    assert!(matches!(make_sizes(&png(9000, false)), Err(Error::TooLarge)));
+    assert!(matches!(make_sizes(&png(30_000, false)), Err(Error::TooLarge)));
     assert!(matches!(make_sizes(&png(9, false)), Err(Error::Library(_))));
     assert!(matches!(make_sizes(&png(1, true)), Err(Error::Animated)));
     assert!(matches!(make_sizes(b"no picture"), Err(Error::Library(_))));
+}
+
+/// Returns a small JPEG whose header declares this size.
+fn jpeg_declaring(
+    width: u16,
+    height: u16,
+    prepare: fn(&mut jpeg_encoder::Encoder<&mut Vec<u8>>),
+) -> Vec<u8> {
+    let mut file = Vec::new();
+    let mut encoder = jpeg_encoder::Encoder::new(&mut file, 90);
+    encoder.set_sampling_factor(jpeg_encoder::SamplingFactor::R_4_4_4);
+    prepare(&mut encoder);
+    encoder.encode(&[128; 3 * 17 * 19], 17, 19, jpeg_encoder::ColorType::Rgb).unwrap();
+    let at = file.windows(5).position(|it| it == [8, 0, 19, 0, 17]).unwrap() + 1;
+    file[at..at + 4].copy_from_slice(&[height.to_be_bytes(), width.to_be_bytes()].concat());
+    file
+}
+
+#[test]
+fn the_limit_counts_what_each_kind_of_jpeg_needs() {
+    let fits = |width, height, prepare| check_size(&jpeg_declaring(width, height, prepare)).is_ok();
+    assert!(fits(10_000, 10_000, |_| ()));
+    assert!(fits(8000, 6000, |it| it.set_progressive(true)));
+    assert!(!fits(9000, 7000, |it| it.set_progressive(true)));
+    // With these tables, the encoder writes a scan for each component.
+    assert!(!fits(9000, 7000, |it| it.set_optimized_huffman_tables(true)));
+    assert!(fits(9000, 7000, |it| {
+        it.set_progressive(true);
+        it.set_sampling_factor(jpeg_encoder::SamplingFactor::R_4_2_0);
+    }));
+}
+
+/// Regression test: a PNG of 30 000 000 by 1 pixels had 29 kB, and took 642 MB to decode.
+#[test]
+fn a_png_is_refused_by_its_header_if_it_is_too_long_or_too_deep() {
+    let refusal = |width, height, depth| {
+        let mut file = Vec::new();
+        let mut encoder = png::Encoder::new(&mut file, width, height);
+        encoder.set_color(png::ColorType::Rgba);
+        encoder.set_depth(depth);
+        encoder.write_header().unwrap().write_chunk(png::chunk::IDAT, &[0x78, 0x9c]).unwrap();
+        check_size(&file).err().map(|it| it.to_string())
+    };
+    let (eight, sixteen) = (png::BitDepth::Eight, png::BitDepth::Sixteen);
+    assert!(refusal(30_000_000, 1, eight).unwrap().contains("65535 pixels on a side"));
+    assert!(refusal(1, 30_000_000, eight).is_some());
+    assert!(refusal(8000, 6000, sixteen).unwrap().contains("448 MiB"));
+    assert_eq!(refusal(10_000, 10_000, eight), None);
+    assert!(check_size(b"no picture").is_ok(), "other faults are not its concern");
+}
+
+/// Regression test: a picture above 32 megapixels was its own thumbnail.
+#[test]
+fn a_photo_of_48_megapixels_gets_its_sizes() {
+    let (mut file, grey) = (Vec::new(), vec![90; 8000 * 6000]);
+    jpeg_encoder::Encoder::new(&mut file, 80)
+        .encode(&grey, 8000, 6000, jpeg_encoder::ColorType::Luma)
+        .unwrap();
+    let thumbnail = make_sizes(&file).unwrap().remove(0);
+    assert_eq!((thumbnail.size, thumbnail.width, thumbnail.height), (Size::Thumbnail, 213, 160));
+    assert_close(colour_at(&thumbnail, 50, 50), [90, 90, 90, 255]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use firstcome_domain::kernel::version::Level;
 use futures_util::future::BoxFuture;
+mod catch_up;
 mod compaction;
 mod damage;
 mod history;

@@ -12,6 +12,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
+use super::catch_up::Backlog;
 use crate::core::Core;
 use crate::format::stored::{Vote, log_id, raft_log_id};
 use crate::format::type_config::{AppendRequest, TypeConfig};
@@ -231,9 +232,15 @@ async fn serve_append(
     let (due, mut next_due) = mpsc::unbounded_channel();
     let protocol = reader.protocol;
     let reading = async move {
+        let mut backlog = Backlog::default();
         while let Some(append) = reader.read::<AppendRequest>().await? {
             check_append(core, &append)?;
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
+            if let Some((last, committed)) = append.entries.last().zip(append.leader_commit)
+                && last.log_id.index <= committed.index
+            {
+                backlog.admit(&core.applied, last.log_id.index, bytes).await;
+            }
             let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(APPENDS_BYTES_MAX);
             let taken = room.acquire_many(bytes).await;
             if due.send(taken).is_err() || tx.send(append).await.is_err() {

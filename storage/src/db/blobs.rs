@@ -42,9 +42,9 @@ const BLOBS: Definition = Definition::new("blobs");
 const NAMES: Definition = Definition::new("names");
 
 /// The kernel caches the file too.
-const CACHE_BYTES: usize = 4 << 20;
+const CACHE_BYTES: usize = 2 << 20;
 /// Bytes per transaction. Well below half the cache, or redb would write its pages twice.
-const BATCH_BYTES: usize = 1 << 20;
+const BATCH_BYTES: usize = 512 << 10;
 
 /// Returns the key under which a row is stored as a blob: its table, its key and its hash.
 pub(crate) fn name(table: TableId, key: &[u8], row: &[u8]) -> Bytes {
@@ -162,6 +162,7 @@ impl BlobFile {
                 }
                 Ok(())
             })?;
+            firstcome_allocator::purge_after(bytes);
             blobs = rest;
         }
         Ok(())
@@ -275,6 +276,7 @@ impl BlobReader {
             Ok(found.map(|row| Bytes::copy_from_slice(row.value())))
         })?;
         let row = row.ok_or_else(|| Error::corrupt(path, "a blob is missing"))?;
+        firstcome_allocator::purge_after(row.len());
         if name(table, key, &row) == wanted {
             Ok(row)
         } else {

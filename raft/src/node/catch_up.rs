@@ -1,0 +1,67 @@
+//! Keeps a follower that catches up from taking entries much faster than it applies them.
+//!
+//! openraft reads all entries that are committed and not yet applied into memory at once. A follower can
+//! append several times faster than it applies, so a backlog of pictures would take memory without limit.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::store::applied::AppliedIndex;
+
+/// Committed entries that may wait for apply.
+const UNAPPLIED_BYTES_MAX: usize = 3 << 20;
+
+/// The longest delay of one append. It is far below the leader's timeout for the response.
+const WAIT_MAX: Duration = Duration::from_millis(50);
+
+/// The appends of one connection that were already committed when they arrived, and are not applied yet.
+/// No client waits for this follower to acknowledge those, so they can be delayed.
+#[derive(Default)]
+pub(super) struct Backlog {
+    /// The last index and the size of each append.
+    appends: VecDeque<(u64, usize)>,
+    bytes: usize,
+}
+
+impl Backlog {
+    /// Waits briefly while the backlog is too large, and then adds an append that ends at index `last`.
+    pub(super) async fn admit(&mut self, applied: &AppliedIndex, last: u64, bytes: usize) {
+        let deadline = tokio::time::Instant::now() + WAIT_MAX;
+        while let Some(&(oldest, size)) = self.appends.front() {
+            if oldest <= applied.get() {
+                self.appends.pop_front();
+                self.bytes -= size;
+            } else if self.bytes <= UNAPPLIED_BYTES_MAX
+                || tokio::time::timeout_at(deadline, applied.reached(oldest)).await.is_err()
+            {
+                break;
+            }
+        }
+        self.appends.push_back((last, bytes));
+        self.bytes += bytes;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn an_append_waits_until_the_backlog_is_small_but_never_for_long() {
+        let (mut backlog, applied) = (Backlog::default(), AppliedIndex::default());
+        for last in 1..=4 {
+            assert!(backlog.admit(&applied, last, 1 << 20).now_or_never().is_some());
+        }
+        {
+            let mut fifth = std::pin::pin!(backlog.admit(&applied, 5, 1 << 20));
+            assert!((&mut fifth).now_or_never().is_none());
+            applied.advance(1);
+            assert!(fifth.now_or_never().is_some());
+        }
+        let began = tokio::time::Instant::now();
+        backlog.admit(&applied, 6, 1 << 20).await;
+        assert_eq!(began.elapsed(), WAIT_MAX, "apply is stuck, and the append goes on");
+    }
+}
