@@ -28,8 +28,8 @@ const FORMAT: u8 = 1;
 /// 16 MiB: far above any row, far below what would hurt to allocate for a forged length.
 pub const DECODE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// A first guess that spares most rows a second allocation: an order is about 250 bytes.
-const ENCODE_BYTES_GUESS: usize = 256;
+/// A first guess that spares most rows a second allocation: an order is about 300 bytes.
+const ENCODE_BYTES_GUESS: usize = 384;
 
 type Config = Configuration<LittleEndian, Varint, Limit<DECODE_BYTES_MAX>>;
 
@@ -71,8 +71,7 @@ pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
 /// cannot measure, and no row, command or frame contains one.
 pub fn encode_into<T: Serialize>(value: &T, bytes: &mut Vec<u8>) {
     bytes.push(FORMAT);
-    bincode::serde::encode_into_std_write(value, bytes, bincode::config::standard())
-        .expect("every encoded type has sequences of known length");
+    AppendEncoder(bytes).value(value);
 }
 
 /// Decodes what [`encode`] wrote; refuses other formats, trailing bytes and oversize.
@@ -114,8 +113,17 @@ impl Encoder for AppendEncoder<'_> {
     type Output = ();
 
     fn value<T: Serialize>(self, value: &T) {
-        bincode::serde::encode_into_std_write(value, self.0, bincode::config::standard())
+        bincode::serde::encode_into_writer(value, self, bincode::config::standard())
             .expect("every encoded type has sequences of known length");
+    }
+}
+
+/// Unlike bincode's adapter for `io::Write`, this has no count of bytes and no error to pass on.
+impl bincode::enc::write::Writer for AppendEncoder<'_> {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
+        self.0.extend_from_slice(bytes);
+        Ok(())
     }
 }
 

@@ -24,21 +24,45 @@ pub(crate) struct Slots {
     rows: Vec<Slot>,
     /// The table and the position of each row.
     sorted: Vec<(TableId, usize)>,
+    /// The [`bit`] of each table that has a row here. A decision asks for the written rows of many tables
+    /// that it has not touched.
+    tables: u128,
+}
+
+/// Returns a table's bit in a set of tables. Several tables may share one.
+fn bit(table: TableId) -> u128 {
+    1_u128.rotate_left(table.0.into())
 }
 
 impl Slots {
     pub(crate) fn new() -> Self {
-        Self { rows: Vec::with_capacity(ROWS_USUAL), sorted: Vec::with_capacity(ROWS_USUAL) }
+        Self {
+            rows: Vec::with_capacity(ROWS_USUAL),
+            sorted: Vec::with_capacity(ROWS_USUAL),
+            tables: 0,
+        }
     }
 
     /// Returns `Ok` with the row's position in `rows`, or `Err` with its insertion point in
     /// `sorted`.
     fn find(&self, table: TableId, key: &Key) -> Result<usize, usize> {
+        let first = self.sorted.partition_point(|(of, _)| *of < table);
+        if !self.may_have(table) {
+            return Err(first);
+        }
         let key_at = |at: usize| self.rows.get(at).map(|slot| &slot.key);
+        match self.sorted.get(first) {
+            Some((of, at)) if *of == table && key_at(*at) == Some(key) => return Ok(*at),
+            _ => {}
+        }
         let found = self.sorted.binary_search_by(|(of, at)| {
             of.cmp(&table).then_with(|| key_at(*at).cmp(&Some(key)))
         })?;
         self.sorted.get(found).map(|(_, at)| *at).ok_or(found)
+    }
+
+    fn may_have(&self, table: TableId) -> bool {
+        self.tables & bit(table) != 0
     }
 
     /// Returns the slot of a row if the decision has already accessed it, without loading the row.
@@ -55,6 +79,7 @@ impl Slots {
     ) -> &mut Slot {
         let at = self.find(table, &key).unwrap_or_else(|place| {
             let (at, before) = (self.rows.len(), read());
+            self.tables |= bit(table);
             self.sorted.insert(place, (table, at));
             self.rows.push(Slot { key, now: before.clone(), before, written: false });
             at
@@ -64,8 +89,9 @@ impl Slots {
 
     /// Returns the written rows of one table, by key.
     pub(crate) fn written_in(&self, table: TableId) -> impl Iterator<Item = &Slot> {
-        let first = self.sorted.partition_point(|(of, _)| *of < table);
-        let places = self.sorted.iter().skip(first).take_while(move |(of, _)| *of == table);
+        let sorted = if self.may_have(table) { self.sorted.as_slice() } else { &[] };
+        let first = sorted.partition_point(|(of, _)| *of < table);
+        let places = sorted.iter().skip(first).take_while(move |(of, _)| *of == table);
         places.filter_map(|(_, at)| self.rows.get(*at)).filter(|slot| slot.written)
     }
 

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use parking_lot::{RwLock, RwLockUpgradableReadGuard};
 use redb::StorageBackend;
 
+use crate::db::yielding::yield_if_due;
 use crate::disk::DiskFile;
 
 /// Bytes that may wait: those of a usual checkpoint.
@@ -61,6 +62,7 @@ impl Pending {
             }
             file.write_at(start, &run)?;
             unsynced += run.len();
+            yield_if_due();
         }
         Ok(())
     }
@@ -108,10 +110,15 @@ impl StorageBackend for CoalescingBackend {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        yield_if_due();
         loop {
             let mut pending = self.pending.write();
             let start = pending.bytes.len();
             if start < PENDING_BYTES_MAX && !pending.overlaps(offset, data.len()) {
+                // For a large commit, growing by steps would copy the bytes, and touch twice as much fresh memory.
+                if start >= PENDING_BYTES_MAX / 8 {
+                    pending.bytes.reserve_exact(PENDING_BYTES_MAX - start);
+                }
                 pending.bytes.extend_from_slice(data);
                 pending.writes.insert(offset, start..start + data.len());
                 return Ok(());

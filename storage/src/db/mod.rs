@@ -13,3 +13,4 @@ mod pages;
 pub(crate) mod panics;
 pub(crate) mod stored;
 pub(crate) mod table;
+pub(crate) mod yielding;

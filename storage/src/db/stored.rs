@@ -18,6 +18,7 @@ use crate::codec::{self, RELEASE};
 use crate::db::file::{self, Definition, redb_error};
 use crate::db::packed;
 use crate::db::table::{self, Table};
+use crate::db::yielding::yield_if_due;
 use crate::error::Error;
 
 /// 128-bit additive hash over all primary rows; equal at equal revisions on every node.
@@ -215,6 +216,7 @@ fn write_sorted(
             Some(value) => stored.insert(key.as_slice(), value.as_ref())?,
             None => stored.remove(key.as_slice())?,
         };
+        yield_if_due();
     }
     let mut rows = rows.filter_map(|(key, slot)| Some((key, slot?))).peekable();
     while rows.peek().is_some() {
@@ -225,6 +227,7 @@ fn write_sorted(
             bytes += key.as_slice().len() + value.as_ref().len();
         }
         end.close()?;
+        yield_if_due();
     }
     Ok(())
 }

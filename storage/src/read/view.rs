@@ -2,12 +2,12 @@
 //! which they began (snapshot isolation).
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::ops::{Bound, RangeInclusive};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Index, TableId};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::registry::{AnyRow, Declared};
 use firstcome_domain::view::{KeySink, RowSource};
 use parking_lot::Mutex;
@@ -243,62 +243,56 @@ impl RowSource for ApplyView<'_> {
     }
 }
 
-/// Which revisions have open views.
+/// The rows as they are after a call of apply. All views that begin before the next call share it.
+pub(crate) struct Published {
+    pub(crate) layers: Layers,
+    pub(crate) cache: Arc<RowCache>,
+    pub(crate) applied: Applied,
+    pub(crate) level: Level,
+}
+
+/// What was published and may still have open views, with its revision, the oldest first. A view is open
+/// for as long as it holds its [`Published`], so opening one takes no further lock.
 #[derive(Default)]
-pub(crate) struct OpenViews(Mutex<BTreeMap<u64, usize>>);
+pub(crate) struct OpenViews(Vec<(u64, Weak<Published>)>);
 
 impl OpenViews {
-    fn enter(&self, revision: u64) {
-        *self.0.lock().entry(revision).or_default() += 1;
-    }
-
-    fn leave(&self, revision: u64) {
-        let mut open = self.0.lock();
-        if let Some(count) = open.get_mut(&revision) {
-            *count -= 1;
-            if *count == 0 {
-                open.remove(&revision);
-            }
-        }
+    /// Records what new views begin with from now on.
+    pub(crate) fn add(&mut self, published: &Arc<Published>) {
+        self.0.retain(|(_, it)| it.strong_count() > 0);
+        self.0.push((published.applied.index(), Arc::downgrade(published)));
     }
 
     /// Returns the range of revisions that readers may ask for, given that new views begin at
     /// `published`.
     pub(crate) fn horizon(&self, published: u64) -> ReadHorizon {
-        let oldest = self.0.lock().keys().next().copied();
-        ReadHorizon { oldest: oldest.unwrap_or(published).min(published), newest: published }
+        let oldest = self.0.iter().find(|(_, it)| it.strong_count() > 0);
+        ReadHorizon {
+            oldest: oldest.map_or(published, |(at, _)| published.min(*at)),
+            newest: published,
+        }
     }
 }
 
 /// Rows at one revision, whatever is applied meanwhile. Implements [`RowSource`].
 pub struct ReadView {
-    layers: Layers,
-    cache: Arc<RowCache>,
-    open: Arc<OpenViews>,
-    applied: Applied,
+    published: Arc<Published>,
     error: Mutex<Option<Error>>,
 }
 
 impl ReadView {
-    /// Opens a read view at the position `applied`, and registers it as open. The caller ensures
-    /// that `applied` is still the published position.
-    pub(crate) fn new(
-        layers: Layers,
-        cache: Arc<RowCache>,
-        open: Arc<OpenViews>,
-        applied: Applied,
-    ) -> Self {
-        open.enter(applied.index());
-        Self { layers, cache, open, applied, error: Mutex::new(None) }
+    pub(crate) const fn new(published: Arc<Published>) -> Self {
+        Self { published, error: Mutex::new(None) }
     }
 
     pub(crate) fn rows(&self) -> RowReader<'_> {
-        RowReader { layers: &self.layers, cache: &self.cache, revision: self.applied.index() }
+        let Published { layers, cache, applied, .. } = &*self.published;
+        RowReader { layers, cache, revision: applied.index() }
     }
 
     /// Returns the log position whose state this view shows.
     pub fn applied(&self) -> Applied {
-        self.applied.clone()
+        self.published.applied.clone()
     }
 
     /// Takes the error of a failed read, if there was one. In that case, nothing that was concluded
@@ -317,18 +311,12 @@ impl ReadView {
 
     fn read(&self, table: TableId, key: &Key) -> Result<Option<AnyRow>, Error> {
         let rows = self.rows();
-        if let Some(cached) = self.cache.get(table, key)
+        if let Some(cached) = rows.cache.get(table, key)
             && cached.since <= rows.revision
         {
             return Ok(cached.row);
         }
         rows.get(table, key)?.map(|found| rows.decode_any(table, found.bytes())).transpose()
-    }
-}
-
-impl Drop for ReadView {
-    fn drop(&mut self) {
-        self.open.leave(self.applied.index());
     }
 }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use firstcome_domain::invariant;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::registry::Declared;
 use parking_lot::Mutex;
@@ -27,7 +28,7 @@ use crate::disk::{Disk, RealDisk};
 use crate::error::Error;
 use crate::memory::memtable::NEWEST;
 use crate::read::scan::{BaseLayer, Direction, Layers};
-use crate::read::view::ReadView;
+use crate::read::view::{Published, ReadView};
 use crate::recovery::order_archive::OrderFiles;
 use crate::segment::Entry;
 use crate::state::index_file;
@@ -160,12 +161,12 @@ impl Inspection {
 
     /// Reads rows as the last checkpoint left them.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
-        let view = ReadView::new(
-            self.layers()?.clone(),
-            Arc::default(),
-            Arc::default(),
-            self.meta.applied(),
-        );
+        let view = ReadView::new(Arc::new(Published {
+            layers: self.layers()?.clone(),
+            cache: Arc::default(),
+            applied: self.meta.applied(),
+            level: Level(self.meta.level),
+        }));
         let answer = f(&view);
         view.error().map_or(Ok(answer), Err)
     }

@@ -31,9 +31,9 @@ use crate::error::Error;
 const PREFIX: &str = "log.";
 /// The number of the first segment of a directory.
 const FIRST: u64 = 1;
-/// A segment doubles in size, with each step within these bounds.
+/// A segment doubles in size, with each step within these bounds. Appends wait while a step is zeroed.
 const GROWTH_MIN: u64 = 64 * 1024;
-const GROWTH_MAX: u64 = 1024 * 1024;
+const GROWTH_MAX: u64 = 256 * 1024;
 
 /// Returns the file name of the log segment with this number.
 pub(super) fn name(number: u64) -> String {

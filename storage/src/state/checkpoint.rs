@@ -16,7 +16,6 @@ use crate::error::Error;
 use crate::memory::memtable::Memtable;
 use crate::read::scan::BaseLayer;
 use crate::seeded;
-use crate::state::write::Applier;
 
 fn write_rows(db: &OpenFile, path: &Path, rows: &Memtable, meta: &StateMeta) -> Result<(), Error> {
     let txn = begin_durable(db, path)?;
@@ -51,11 +50,6 @@ impl Shared {
         Ok(applied)
     }
 
-    /// Makes new read views use the applier's current layers. The rows that they see do not change.
-    fn publish_layers(&self, applier: &Applier) {
-        self.published.write().layers = applier.layers.clone();
-    }
-
     pub(super) fn save(&self, saved: &mut StateFile) -> Result<Applied, Error> {
         let live = Arc::clone(&self.published.read().layers.live);
         let slice = saved.indexes.slice(&live);
@@ -73,7 +67,7 @@ impl Shared {
             }
             let rows = std::mem::take(&mut applier.layers.active);
             applier.layers.frozen = Some(Arc::clone(&rows));
-            self.publish_layers(&applier);
+            self.publish(&mut applier);
             self.unsaved_bytes.store(0, Ordering::Relaxed);
             (rows, applier.live_changes.take(), applier.meta.clone())
         };
@@ -93,7 +87,7 @@ impl Shared {
             let mut applier = self.applier.lock();
             applier.layers.base = Arc::new(base);
             applier.layers.frozen = None;
-            self.publish_layers(&applier);
+            self.publish(&mut applier);
         }
         let has_blobs = rows.read().newest().any(|(id, _)| table::has_blobs(id));
         if has_blobs {

@@ -49,16 +49,15 @@ use crate::db::blobs::BlobFile;
 use crate::db::open_file::OpenFile;
 use crate::db::page_check::PageCheck;
 use crate::db::stored::{StateMeta, load_meta};
-use crate::db::{file, panics, table};
+use crate::db::{file, panics, table, yielding};
 use crate::dir::{BLOBS_FILE, DataDir, LockedDir, STATE_FILE};
 use crate::disk::Disk as _;
 use crate::error::Error;
 use crate::log::Log;
 use crate::memory::live_index::LiveIndexes;
-use crate::memory::row_cache::RowCache;
 use crate::metrics::DurationHistogram;
 use crate::read::scan::{BaseLayer, Layers};
-use crate::read::view::{ApplyView, OpenViews, ReadSet};
+use crate::read::view::{ApplyView, Published, ReadSet};
 use crate::seeded;
 
 pub use self::scrub::Scrub;
@@ -138,8 +137,7 @@ pub(crate) struct Shared {
     /// What apply works on.
     pub(crate) applier: Mutex<Applier>,
     /// What new views begin with: replaced after each call of apply.
-    published: RwLock<Published>,
-    open: Arc<OpenViews>,
+    published: RwLock<Arc<Published>>,
     pages: PageCheck,
     /// The open file, and its applied position. Held during a checkpoint, a snapshot or an install,
     /// so that only one runs at a time.
@@ -156,21 +154,6 @@ pub(crate) struct Shared {
     wanted: Condvar,
     /// A checkpoint has taken the active memtable, or the state is poisoned.
     taken: Condvar,
-}
-
-/// The rows as they are after whole calls of apply.
-struct Published {
-    layers: Layers,
-    cache: Arc<RowCache>,
-    applied: Applied,
-    level: Level,
-}
-
-impl Published {
-    fn of(applier: &Applier) -> Self {
-        let (layers, cache) = (applier.layers.clone(), Arc::clone(&applier.cache));
-        Self { layers, cache, applied: applier.meta.applied(), level: Level(applier.meta.level) }
-    }
 }
 
 /// The state file.
@@ -211,6 +194,7 @@ impl State {
         let thread = std::thread::Builder::new().name("checkpoint".into()).spawn({
             let shared = Arc::clone(&shared);
             move || {
+                yielding::enable();
                 // A returned error has already poisoned the state, so only a panic is handled here.
                 if catch_unwind(AssertUnwindSafe(|| shared.run_checkpoints())).is_err() {
                     shared.fail(Error::Invariant("the checkpoint thread panicked".into()));
@@ -246,7 +230,7 @@ impl State {
         let meta = file::catch_corruption(&path, || reindex::ensure(&db, &path, meta))?;
         let mut indexes = IndexFile::new(&locked, options.checkpoint_bytes);
         let live = indexes.load(&meta);
-        let applier = load_applier(&db, &path, meta.clone(), live, None)?;
+        let mut applier = load_applier(&db, &path, meta.clone(), live, None)?;
         let saved = StateFile { db, meta, indexes };
         Ok(Arc::new(Shared {
             blobs,
@@ -256,8 +240,7 @@ impl State {
             checkpointed: Mutex::new(saved.meta.applied()),
             checkpoints: DurationHistogram::default(),
             pages,
-            published: RwLock::new(Published::of(&applier)),
-            open: Arc::default(),
+            published: RwLock::new(applier.publish()),
             applier: Mutex::new(applier),
             saved: Mutex::new(saved),
             path,
@@ -311,10 +294,10 @@ impl State {
         let mut applier = shared.applier.lock();
         shared.check()?;
         let skips = shared.skips_failed_commands.load(Ordering::Relaxed);
-        let result = apply_all(&mut applier, &shared.open, entries, meta, skips);
+        let result = apply_all(&mut applier, entries, meta, skips);
         let unsaved = applier.layers.active.read().bytes();
         if result.is_ok() {
-            *shared.published.write() = Published::of(&applier);
+            shared.publish(&mut applier);
         }
         // Under the lock, so that a checkpoint that takes these rows resets the counter after this
         // store.
@@ -350,9 +333,7 @@ impl State {
     pub fn view(&self) -> Result<ReadView, Error> {
         let shared = self.shared();
         shared.check()?;
-        let now = shared.published.read();
-        let (layers, cache) = (now.layers.clone(), Arc::clone(&now.cache));
-        Ok(ReadView::new(layers, cache, Arc::clone(&shared.open), now.applied.clone()))
+        Ok(ReadView::new(Arc::clone(&shared.published.read())))
     }
 
     /// Runs `f` on a view of the state as of the last applied entry. A read error or a panic in `f`
@@ -487,7 +468,7 @@ impl State {
         shared.pages.end();
         loaded.events = std::mem::take(&mut applier.events);
         *applier = loaded;
-        *shared.published.write() = Published::of(&applier);
+        shared.publish(&mut applier);
         shared.unsaved_bytes.store(0, Ordering::Relaxed);
         *shared.checkpointed.lock() = meta.applied();
         let position = meta.applied();
@@ -534,14 +515,13 @@ fn load_applier(
 /// applied.
 fn apply_all(
     applier: &mut Applier,
-    open: &OpenViews,
     entries: &[Committed],
     meta: Bytes,
     skips_failed: bool,
 ) -> Result<Vec<Decided>, Error> {
     let mut answers = Vec::with_capacity(entries.len());
     // What new views begin at until this call is over.
-    let horizon = open.horizon(applier.meta.applied_index());
+    let horizon = applier.open.horizon(applier.meta.applied_index());
     applier.prune(horizon);
     for entry in entries {
         let revision = entry.stamp.revision;
@@ -609,6 +589,14 @@ fn decide(
 }
 
 impl Shared {
+    /// Makes new read views begin with the applier's current rows and layers.
+    fn publish(&self, applier: &mut Applier) {
+        let published = applier.publish();
+        // The old one may hold the last reference to a memtable, which must not be freed under the lock.
+        let old = std::mem::replace(&mut *self.published.write(), published);
+        drop(old);
+    }
+
     /// Fails with the stored error if the state has failed before.
     pub(crate) fn check(&self) -> Result<(), Error> {
         self.failure.lock().error.as_ref().map_or(Ok(()), |error| Err(error.duplicate()))

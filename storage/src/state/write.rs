@@ -28,7 +28,7 @@ use crate::memory::cached_rows::CachedRow;
 use crate::memory::memtable::{NEWEST, ReadHorizon, RowKey, Slot};
 use crate::memory::row_cache::RowCache;
 use crate::read::scan::Layers;
-use crate::read::view::{ReadSet, RowReader};
+use crate::read::view::{OpenViews, Published, ReadSet, RowReader};
 use crate::state::index_file::Changes;
 
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
@@ -46,6 +46,7 @@ pub(crate) struct Applier {
     pub(crate) events: BTreeMap<&'static str, u64>,
     /// What the active memtable has changed in the live indexes.
     pub(crate) live_changes: Changes,
+    pub(crate) open: OpenViews,
     hashes: VecDeque<(Revision, u128)>,
     scratch: Vec<u8>,
     /// The unused rest of the block that new rows are cut from.
@@ -90,6 +91,7 @@ impl Applier {
             cache: Arc::default(),
             events: BTreeMap::new(),
             live_changes: Changes::default(),
+            open: OpenViews::default(),
             hashes: VecDeque::new(),
             scratch: Vec::new(),
             arena: BytesMut::new(),
@@ -97,6 +99,15 @@ impl Applier {
         };
         applier.remember_hash();
         applier
+    }
+
+    /// Returns the current rows for new views, and keeps their versions while such a view is open.
+    pub(crate) fn publish(&mut self) -> Arc<Published> {
+        let (layers, cache) = (self.layers.clone(), Arc::clone(&self.cache));
+        let (applied, level) = (self.meta.applied(), Level(self.meta.level));
+        let published = Arc::new(Published { layers, cache, applied, level });
+        self.open.add(&published);
+        published
     }
 
     /// Remembers the hash of the revision that was just applied.

@@ -9,6 +9,8 @@
 //! with those we write, and any other spelling is parsed strictly, so that `alg` none, other
 //! algorithms, `jku`, `jwk`, `x5u` and `crit` are refused before the signature is checked.
 
+use std::borrow::Cow;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::audit::AuditEntry;
@@ -124,11 +126,15 @@ struct Header {
 
 /// The claims of our tokens: those of a tool have `role`, those of a session the last three.
 #[derive(Serialize, Deserialize)]
-struct Claims {
-    iss: String,
-    aud: String,
-    sub: String,
-    jti: String,
+struct Claims<'a> {
+    #[serde(borrow)]
+    iss: Cow<'a, str>,
+    #[serde(borrow)]
+    aud: Cow<'a, str>,
+    #[serde(borrow)]
+    sub: Cow<'a, str>,
+    #[serde(borrow)]
+    jti: Cow<'a, str>,
     iat: u64,
     nbf: u64,
     exp: u64,
@@ -184,13 +190,13 @@ fn mint_at(keys: &Keys, subject: UserId, role: Role, now: u64, ttl_seconds: u64)
     keys.signer().map_or_else(String::new, |version| sign(&version.tokens, &claims))
 }
 
-impl Claims {
+impl Claims<'_> {
     fn of(subject: UserId, life: Validity) -> Self {
         Self {
-            iss: ISSUER.to_owned(),
-            aud: AUDIENCE.to_owned(),
-            sub: subject.to_string(),
-            jti: Uuid::now_v7().simple().to_string(),
+            iss: ISSUER.into(),
+            aud: AUDIENCE.into(),
+            sub: subject.to_string().into(),
+            jti: Uuid::now_v7().simple().to_string().into(),
             iat: life.from,
             nbf: life.from,
             exp: life.until,
@@ -235,17 +241,15 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     let is_usual = of_sessions.chain(of_tools).any(|key| key.header == header);
     let named = if is_usual { None } else { key_id(header) };
     let is_named = |key: &TokenKey| key.header == header || named.as_ref() == Some(&key.id);
-    let checked = |key: &TokenKey| {
-        if key.signed(message.as_bytes(), signature) {
-            check(claims)
-        } else {
-            Err(TokenError::Invalid)
-        }
+    let payload = |key: &TokenKey| {
+        let is_signed = key.signed(message.as_bytes(), signature);
+        is_signed.then(|| URL_SAFE_NO_PAD.decode(claims).ok()).flatten().ok_or(TokenError::Invalid)
     };
     if let Some(ring) = &ring
         && let Some((_, key)) = ring.own.tokens.all().find(|(_, key)| is_named(key))
     {
-        let (user, claims) = checked(key)?;
+        let payload = payload(key)?;
+        let (user, claims) = check(&payload)?;
         return session_of(user, &claims).map(Bearer::Session).ok_or(TokenError::Invalid);
     }
     if ring.is_none() && named.as_ref().is_some_and(|id| id.starts_with('k')) {
@@ -253,7 +257,8 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     }
     let mut versions = keys.versions().filter(|version| !keys.is_retired(version.number));
     let version = versions.find(|version| is_named(&version.tokens)).ok_or(TokenError::Invalid)?;
-    let (id, claims) = checked(&version.tokens)?;
+    let payload = payload(&version.tokens)?;
+    let (id, claims) = check(&payload)?;
     claims.life().check_at(now)?;
     let role = claims.role.as_deref().and_then(Role::parse).ok_or(TokenError::Invalid)?;
     // Refuses the identity of the cluster itself, which may do what no admin may.
@@ -271,7 +276,7 @@ fn key_id(header: &str) -> Option<String> {
     (header.alg == "HS256" && header.typ == TOKEN_TYPE).then_some(header.kid)
 }
 
-fn session_of(user: UserId, claims: &Claims) -> Option<SessionClaim> {
+fn session_of(user: UserId, claims: &Claims<'_>) -> Option<SessionClaim> {
     Some(SessionClaim {
         user,
         session: claims.sid.as_ref()?.parse().ok()?,
@@ -283,9 +288,8 @@ fn session_of(user: UserId, claims: &Claims) -> Option<SessionClaim> {
 
 /// Decodes the claims of a token whose signature is verified, and checks their issuer and audience.
 /// Returns the subject and the claims.
-fn check(claims: &str) -> Result<(UserId, Claims), TokenError> {
-    let claims = URL_SAFE_NO_PAD.decode(claims).map_err(|_| TokenError::Invalid)?;
-    let claims: Claims = serde_json::from_slice(&claims).map_err(|_| TokenError::Invalid)?;
+fn check(payload: &[u8]) -> Result<(UserId, Claims<'_>), TokenError> {
+    let claims: Claims<'_> = serde_json::from_slice(payload).map_err(|_| TokenError::Invalid)?;
     let id = claims.sub.parse().map_err(|_| TokenError::Invalid)?;
     if claims.iss != ISSUER || claims.aud != AUDIENCE {
         return Err(TokenError::Invalid);

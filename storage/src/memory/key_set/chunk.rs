@@ -125,7 +125,16 @@ impl Chunk {
 
     /// Compares the key at position `at` with `bound`, which may have a different length.
     pub(super) fn compare(&self, at: usize, bound: &Key) -> Ordering {
-        if self.kept == ALL { self.line(at).cmp(bound.as_slice()) } else { self.key(at).cmp(bound) }
+        if self.kept != ALL {
+            return self.key(at).cmp(bound);
+        }
+        // Random keys differ in their first bytes, which are compared without a call of `memcmp`.
+        let (line, bound) = (self.line(at), bound.as_slice());
+        let head = |key: &[u8]| key.first_chunk().copied().map(u64::from_be_bytes);
+        match (head(line), head(bound)) {
+            (Some(one), Some(other)) if one != other => one.cmp(&other),
+            _ => line.cmp(bound),
+        }
     }
 
     pub(super) fn insert(&mut self, at: usize, key: Key) {
@@ -194,10 +203,21 @@ impl Chunk {
     /// which its keys differ.
     fn keep(&mut self, kept: Columns) {
         if kept != self.kept {
-            let mut new = Self { last: self.last, kept, bytes: Vec::new() };
-            new.bytes.reserve_exact(self.len() * new.stride());
-            (0..self.len()).for_each(|at| new.push(&self.key(at)));
-            *self = new;
+            let mut bytes = Vec::with_capacity(self.len() * kept.count_ones() as usize);
+            let (old, new): (Vec<_>, Vec<_>) =
+                (positions(self.kept).take(self.stride()).collect(), positions(kept).collect());
+            let key = &mut [0; KEY_BYTES_MAX][..self.last.as_slice().len()];
+            key.copy_from_slice(self.last.as_slice());
+            for line in self.bytes.chunks_exact(old.len()) {
+                let whole = if self.kept == ALL {
+                    line
+                } else {
+                    old.iter().zip(line).for_each(|(to, byte)| key[*to] = *byte);
+                    &*key
+                };
+                bytes.extend(new.iter().map(|at| whole[*at]));
+            }
+            (self.kept, self.bytes) = (kept, bytes);
         }
     }
 }
