@@ -7,6 +7,7 @@ use firstcome_domain::value::EmailIndex;
 use firstcome_domain::{ApiKeyId, SessionId, UserId};
 
 use crate::caller::Caller;
+use crate::limit::kind::Budget;
 
 /// The key that a limit counts requests under.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -17,7 +18,10 @@ pub(crate) enum Client {
     Network([u16; 3]),
     Account(UserId),
     ApiKey(ApiKeyId),
-    Session(SessionId),
+    /// A session, and whether it is being ended. Renewals must not use up the limit of its logout.
+    Session(SessionId, bool),
+    /// A hash of an e-mail address, the network that asks about it, and the kind of request.
+    Repeat(u128),
     /// The first half of the hash of an e-mail address (which need not have an account), and
     /// whether the device is known.
     Email(u128, bool),
@@ -44,6 +48,15 @@ impl Client {
     /// Returns the limit key of a caller: their API key if they use one, otherwise their account.
     pub(super) fn of(caller: Caller) -> Self {
         caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
+    }
+
+    /// Returns the limit key of one kind of request about one e-mail address, from one IP address.
+    pub(super) fn repeat(budget: Budget, email: EmailIndex, address: IpAddr) -> Self {
+        let bits = match network(address) {
+            IpAddr::V4(address) => address.to_ipv6_mapped().to_bits(),
+            IpAddr::V6(address) => address.to_bits(),
+        };
+        Self::Repeat((email.head() ^ bits).wrapping_add(budget as u128))
     }
 
     /// Returns the limit key of an e-mail address. Known and unknown devices get different keys.

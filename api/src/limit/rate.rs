@@ -11,9 +11,9 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_domain::UserId;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{SessionId, UserId};
 use governor::clock::{Clock as _, DefaultClock};
 use governor::middleware::StateInformationMiddleware;
 use governor::nanos::Nanos;
@@ -41,6 +41,13 @@ const PER_READ: u32 = 4;
 /// The limit of an IPv6 /48, as a multiple of that of each /64 in it. One customer of a provider may
 /// have all its 65 536 networks, but so may a mobile carrier's phones.
 const PER_NETWORK: u32 = 16;
+
+/// The limit on renewing one session, as a multiple of the limit on logins. Each open tab may renew it.
+const PER_LOGIN: u32 = 6;
+
+/// How often an IP address may ask for a code for one e-mail address, and how often it may enter one. That
+/// is more than the rules allow for a mailbox, and a tenth of what the IP address gets by default.
+const REPEATS: Rate = Rate::new(60, Duration::from_hours(1));
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
 
@@ -90,13 +97,13 @@ pub struct RateLimits {
     pub customer_account: Option<Rate>,
     /// Requests of staff, per account.
     pub admin_account: Option<Rate>,
-    /// Sign-up, login and the steps before them, per address. Renewals and logouts, per session.
+    /// Sign-up, login and the steps before them, per address. A session may be renewed six times as often.
     pub auth_ip: Option<Rate>,
     /// Sign-up, login and the steps before them, per e-mail address.
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
-    /// Requests for sign-in codes, per address. Logins with them have a separate limit of the same size.
+    /// Requests for sign-in codes, per address. Wrong codes have a separate limit of the same size.
     pub sign_in_ip: Option<Rate>,
     /// Wrong access codes, per address.
     pub access_code_ip: Option<Rate>,
@@ -155,10 +162,13 @@ impl RateLimits {
 
 /// Checks whether a request that failed with `code` should not count against its rate limits. That
 /// holds for `auth_busy`, and for authentication requests that met an overloaded or unavailable
-/// node. The login limits are so tight that a few retries would use them up.
+/// node. The login limits are so tight that a few retries would use them up. It also holds for a request
+/// about a code whose fields are invalid, because that neither sends a mail nor guesses a code.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
-    code == Code::AuthBusy || (budget.is_auth() && is_unavailable)
+    let is_about_code = matches!(budget, Budget::SignIn | Budget::CodeUse);
+    let is_invalid = matches!(code, Code::ValidationFailed | Code::MalformedJson);
+    code == Code::AuthBusy || (budget.is_auth() && is_unavailable) || (is_about_code && is_invalid)
 }
 
 /// When each client's bucket will be full again, for clients whose bucket is not.
@@ -352,6 +362,9 @@ pub(crate) struct Limits {
     verification_ip: Option<Limit>,
     sign_in_ip: Option<Limit>,
     code_use_ip: Option<Limit>,
+    code_repeats: Option<Limit>,
+    session: Option<Limit>,
+    invalid_token_ip: Option<Limit>,
     pub(super) access_code_ip: Option<Limit>,
     pub(super) access_code_account: Option<Limit>,
 }
@@ -379,6 +392,9 @@ impl Limits {
             verification_ip: anonymous("verification-ip", limits.verification_ip),
             sign_in_ip: anonymous("sign-in-ip", limits.sign_in_ip),
             code_use_ip: anonymous("sign-in-ip", limits.sign_in_ip),
+            code_repeats: limit("sign-in-repeats", limits.sign_in_ip.and(Some(REPEATS))),
+            session: limit("session", limits.auth_ip.map(|rate| rate.times(PER_LOGIN))),
+            invalid_token_ip: anonymous("auth-ip", limits.auth_ip),
             access_code_ip: limit("access-code-ip", limits.access_code_ip),
             access_code_account: limit("access-code-account", limits.access_code_account),
         }
@@ -409,8 +425,30 @@ impl Limits {
     }
 
     /// Counts a renewal or logout against its session. Returns `None` if the limit is disabled.
-    pub(crate) fn check_session(&self, session: SessionId) -> Option<Checked<'_>> {
-        Some(self.auth_ip.as_ref()?.check(Client::Session(session)))
+    pub(crate) fn check_session(&self, session: Client) -> Option<Checked<'_>> {
+        Some(self.session.as_ref()?.check(session))
+    }
+
+    /// Counts a renewal or logout without a valid token against its address, apart from logins.
+    /// Returns `None` if the limit is disabled.
+    pub(crate) fn check_invalid_token(&self, address: IpAddr) -> Option<Checked<'_>> {
+        Some(self.invalid_token_ip.as_ref()?.check_address(address))
+    }
+
+    /// Counts a request about a code against what one IP address may send for one e-mail address. If
+    /// that is exceeded, gives the request back to the IP address, so that one broken script leaves its
+    /// neighbours their allowance. Returns `None` if the limit is disabled.
+    pub(crate) fn check_repeat(
+        &self,
+        budget: Budget,
+        email: EmailIndex,
+        address: IpAddr,
+    ) -> Option<Checked<'_>> {
+        let checked = self.code_repeats.as_ref()?.check(Client::repeat(budget, email, address));
+        if checked.is_over {
+            self.refund(budget, Some(address), None);
+        }
+        Some(checked)
     }
 
     fn of_address(&self, budget: Budget) -> Option<&Limit> {
@@ -473,9 +511,9 @@ impl Limits {
     }
 
     /// Takes back what [`Self::check_session`] counted.
-    pub(crate) fn refund_session(&self, session: SessionId) {
-        if let Some(limit) = &self.auth_ip {
-            limit.refund(Client::Session(session));
+    pub(crate) fn refund_session(&self, session: Client) {
+        if let Some(limit) = &self.session {
+            limit.refund(session);
         }
     }
 

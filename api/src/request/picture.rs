@@ -42,7 +42,9 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
         return Err(Problem::new(Code::BodyTooLarge).detail(detail));
     }
     firstcome_pictures::check_size(file).map_err(|limit| {
-        Problem::new(Code::BodyTooLarge).detail(format!("Scale this picture down: {limit}."))
+        Problem::new(Code::BodyTooLarge).detail(format!(
+            "This picture is too large: {limit}. Any picture of 6000 by 6000 pixels fits."
+        ))
     })?;
     let hash: [u8; 32] = Sha256::digest(file).into();
     let id = ImageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()));

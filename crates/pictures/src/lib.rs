@@ -88,8 +88,8 @@ impl Error {
 
 /// Creates the resized copies of a JPEG, PNG or WebP file, smallest first. Skips a size if the next
 /// larger file already fits that size's byte limit, or if it would save no more than a tenth. The
-/// result can therefore be empty. The original counts as a larger file, unless it is a WebP that
-/// must be turned or flipped, which browsers do not do. Fails for a damaged, animated or oversized
+/// result can therefore be empty. The original counts as a larger file, unless it has very many
+/// pixels, or is a WebP that must be turned or flipped, which browsers do not do. Fails for a damaged, animated or oversized
 /// picture, for colours that cannot be converted to sRGB, or if an image library panics.
 pub fn make_sizes(file: &[u8]) -> Result<Vec<ResizedFile>, Error> {
     catching_panics(|| {

@@ -13,6 +13,9 @@ use moxcms::{Layout, Transform8BitExecutor};
 use crate::encode::OPAQUE_FROM;
 use crate::{Error, Target, colour, memory};
 
+/// A file with more pixels stands in for no size, however few bytes it has: a phone would have to decode them.
+const USABLE_PIXELS_MAX: u64 = 10_000_000;
+
 /// A decoded picture, upright and no larger than the largest size.
 pub(crate) struct Source {
     /// RGB, or RGBA with premultiplied alpha, so that scaling cannot reveal the colours of invisible pixels.
@@ -38,13 +41,14 @@ impl Source {
         let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
         let profile = decoder.icc_profile().ok().flatten();
 
-        let size = largest.fit(decoder.dimensions());
+        let (width, height) = decoder.dimensions();
+        let size = largest.fit((width, height));
         let mut pixels = reduce(DynamicImage::from_decoder(decoder).map_err(Error::library)?, size);
         pixels.apply_orientation(orientation);
         let layout = if pixels.has_alpha() { Layout::Rgba } else { Layout::Rgb };
         let to_srgb = colour::to_srgb((file, format), profile.as_deref(), layout)?;
-        let is_original_usable =
-            format != ImageFormat::WebP || orientation == Orientation::NoTransforms;
+        let is_original_usable = u64::from(width) * u64::from(height) <= USABLE_PIXELS_MAX
+            && (format != ImageFormat::WebP || orientation == Orientation::NoTransforms);
         Ok(Self { pixels, to_srgb, is_lossless: format == ImageFormat::Png, is_original_usable })
     }
 

@@ -256,6 +256,15 @@ fn a_photo_of_48_megapixels_gets_its_sizes() {
 }
 
 #[test]
+fn a_small_file_with_very_many_pixels_gets_a_large_size() {
+    let mut file = Vec::new();
+    image::GrayImage::new(4000, 3000).write_with_encoder(PngEncoder::new(&mut file)).unwrap();
+    assert!(file.len() < TARGETS[0].bytes);
+    let large = make_sizes(&file).unwrap().pop().unwrap();
+    assert_eq!((large.size, large.width, large.height), (Size::Large, 1600, 1200));
+}
+
+#[test]
 fn a_panic_becomes_an_error() {
     let result = catching_panics::<()>(|| panic!("caught: {}", panic_is_caught()));
     assert!(matches!(result, Err(Error::Panicked)) && !panic_is_caught());

@@ -3,6 +3,7 @@
 mod customer;
 mod features;
 mod history;
+mod limits;
 mod order_version;
 mod pass;
 mod propose;
@@ -15,8 +16,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use firstcome_domain::command::NewCustomer;
 use firstcome_domain::receipt::ReceiptKey;
-use firstcome_domain::throttle::Device;
-use firstcome_domain::value::{EmailIndex, Language};
+use firstcome_domain::value::Language;
 use firstcome_domain::{Millis, View as _, find_receipt};
 use firstcome_secrets::keys::{Mac, feed};
 use hmac::Mac as _;
@@ -31,8 +31,6 @@ pub(crate) use self::respond::PageRequest;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::client::ClientAddress;
-use crate::limit::kind::Budget;
-use crate::limit::rate::is_refunded;
 use crate::openapi::spec::{IfMatch, Spec};
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
@@ -40,7 +38,6 @@ use crate::request::json::Json;
 use crate::request::query::Query;
 use crate::request::{body, language};
 use crate::response::stream;
-use firstcome_domain::SessionId;
 use firstcome_i18n::Locale;
 
 /// A request that passed all checks of the pipeline.
@@ -207,44 +204,6 @@ impl Call {
             Locale::among(&self.languages(), language::sent(&self.headers)).tag(),
         );
         preferred.filter(can_store).unwrap_or(Language::English)
-    }
-
-    /// Counts the request against the rate limit of the e-mail address that it names, and fails if
-    /// that is exceeded.
-    pub(crate) fn limit_email(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
-        let checked = self.address.and_then(|_| self.app.limits.check_email(email, device));
-        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
-    }
-
-    /// Counts a requested mail against the rate limit of the client's IP address, and fails if that
-    /// is exceeded.
-    pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
-        let checked = self.address.and_then(|client| self.app.limits.check_mail(client.ip));
-        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
-    }
-
-    /// Counts a renewal or logout against its session, and then runs it. A request that meets an
-    /// unavailable node is not counted.
-    pub(crate) async fn limit_session<T>(
-        &self,
-        session: SessionId,
-        work: impl Future<Output = Result<T, Problem>>,
-    ) -> Result<T, Problem> {
-        let checked = self.address.and_then(|_| self.app.limits.check_session(session));
-        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)?;
-        work.await.inspect_err(|problem| {
-            if is_refunded(self.route.budget, problem.code()) {
-                self.app.limits.refund_session(session);
-            }
-        })
-    }
-
-    /// Counts a renewal or logout without a valid token against the login limit of the client's IP
-    /// address. Returns `rate_limited` if that is exceeded, and otherwise `invalid`.
-    pub(crate) fn limit_invalid_token(&self, invalid: Problem) -> Problem {
-        let own = self.address.filter(|client| !client.is_shared);
-        let checked = own.and_then(|client| self.app.limits.check_address(Budget::Auth, client.ip));
-        checked.and_then(|checked| checked.refusal()).unwrap_or(invalid)
     }
 
     /// Returns the current time on the clock of the replicated log, as this node sees it.

@@ -206,7 +206,7 @@ async fn refresh(call: Call) -> Result<ApiResponse, Problem> {
     let principal = id.to_string();
     let action = Action::SessionRotate(rotate);
     let reply = call
-        .limit_session(id, call.propose_as(Actor::Anyone, principal.as_bytes(), action))
+        .limit_session(id, false, call.propose_as(Actor::Anyone, principal.as_bytes(), action))
         .await?;
     call.wrote(&tokens_of(&call, decided_session(&reply)?)?, &reply)
 }
@@ -225,8 +225,9 @@ async fn log_out(call: Call) -> Result<ApiResponse, Problem> {
     life.check(call.now())?;
     let close = Action::SessionClose(SessionClose { id: seeded::closed(id), user });
     let principal = user.to_string();
-    let reply =
-        call.limit_session(id, call.propose_as(Actor::Anyone, principal.as_bytes(), close)).await?;
+    let reply = call
+        .limit_session(id, true, call.propose_as(Actor::Anyone, principal.as_bytes(), close))
+        .await?;
     call.wrote(&(), &reply)
 }
 

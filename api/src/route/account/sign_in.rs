@@ -46,6 +46,7 @@ routes! {
 async fn request(call: Call) -> Result<ApiResponse, Problem> {
     let EmailRequest { email } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
+    call.limit_repeats(email)?;
     let mailbox = account::mailbox(&call.ring()?.own, &address);
     let (code, mac) = CodeScope::sign_in(mailbox, (&address, email)).draw(&call)?;
     let template = Template::SignInCode { code: code.as_str().to_owned() };
@@ -58,6 +59,7 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
 async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let CodeLoginRequest { email, code, terms_version } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
+    call.limit_repeats(email)?;
     let code = typed(&call, (&address, email), &code).await?;
     let (keys, ring, user) = (&call.app.keys, call.ring()?, UserId::new(Uuid::now_v7().as_u128()));
     // Prepare a new account in any case: only the rules can tell whether one exists.
@@ -76,6 +78,7 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     if reply.replayed && call.now() > reply.decided.now.plus(CODE_LIFE_MS) {
         return Err(Problem::new(Code::EmailCodeInvalid));
     }
+    call.refund_correct_code();
     let tokens = tokens_of(&call, decided_session(&reply)?)?;
     call.wrote(&LoginBody { tokens, device_token: device::token(&ring.own, email) }, &reply)
 }

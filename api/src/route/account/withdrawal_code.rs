@@ -42,6 +42,7 @@ routes! {
 async fn request(call: Call) -> Result<ApiResponse, Problem> {
     let EmailRequest { email } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
+    call.limit_repeats(email)?;
     call.limit_mail()?;
     let (code, mac) = CodeScope::withdrawal(email).draw(&call)?;
     let template = Template::WithdrawalCode { code: code.as_str().to_owned() };
@@ -57,6 +58,7 @@ async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
     let statement = Statement::read(&name, lines.as_deref(), &mut fields);
     fields.finish()?;
     let (_, email) = read_email(&call, &email).await?;
+    call.limit_repeats(email)?;
     let scope = CodeScope::withdrawal(email);
     // A malformed code cannot be correct, so it needs no log entry.
     let code = OneTimeCode::parse(&code, scope.digits())

@@ -8,7 +8,7 @@ use futures_util::{StreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::Browser;
-use crate::accounts::{logged_in, post, signed_up};
+use crate::accounts::{access, logged_in, post, signed_up};
 use crate::mail::until;
 use crate::order_mails::Mail;
 use crate::site::{Site, path};
@@ -106,7 +106,7 @@ async fn a_signed_in_buyer_reads_on_when_the_address_is_over_its_limit() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
-    let auth_ip = Some(Rate::new(6, Duration::from_hours(1)));
+    let auth_ip = Some(Rate::new(6, Duration::from_hours(24)));
     let (site, _) = shop(RateLimits { auth_ip, ..RateLimits::default() }).await;
     signed_up(&site, &email(0)).await;
     let sessions = [logged_in(&site, &email(0)).await, logged_in(&site, &email(0)).await];
@@ -115,14 +115,40 @@ async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
         post(&site, "/v1/auth/refresh", &body).send().await
     };
     let forged = json!({ "refresh_token": "forged" });
-    renew(&forged).await.is_problem(401, "token_invalid");
+    for _ in 0..6 {
+        renew(&forged).await.is_problem(401, "token_invalid");
+    }
     renew(&forged).await.is_problem(429, "rate_limited");
+    logged_in(&site, &email(0)).await;
     for mut tokens in sessions {
-        for _ in 0..6 {
+        for _ in 0..36 {
             tokens = renew(&tokens).await.is(200);
         }
         renew(&tokens).await.is_problem(429, "rate_limited");
+        let logout = site.post("/v1/auth/logout").token(access(&tokens)).send().await;
+        assert_eq!(logout.status, 204, "a session that renews in a loop can still be ended");
     }
+}
+
+/// Regression test: one student's script locked the whole campus out for an hour.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_script_that_repeats_one_request_leaves_its_neighbours_their_codes() {
+    let sign_in_ip = Some(Rate::new(63, Duration::from_hours(24)));
+    let (site, _) = shop(RateLimits { sign_in_ip, ..RateLimits::default() }).await;
+    let ask = async |email: &str| {
+        post(&site, "/v1/auth/sign-in-codes", &json!({ "email": email })).send().await
+    };
+    let enter = async |email: &str, code: &str| {
+        post(&site, "/v1/auth/code-logins", &json!({ "email": email, "code": code })).send().await
+    };
+    for _ in 0..100 {
+        ask("undefined").await.is_problem(422, "validation_failed");
+        ask(&email(0)).await;
+        enter(&email(0), "0").await;
+    }
+    ask(&email(1)).await.is(202);
+    until("the code is mailed", async || codes(&site).contains_key(&email(1))).await;
+    enter(&email(1), &codes(&site)[&email(1)]).await.is(200);
 }
 
 #[tokio::test]

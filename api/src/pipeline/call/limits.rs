@@ -1,0 +1,65 @@
+//! The rate limits that only a handler can apply, because they depend on the request's body.
+
+use firstcome_domain::SessionId;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::value::EmailIndex;
+
+use super::Call;
+use crate::limit::key::Client;
+use crate::limit::rate::is_refunded;
+use crate::problem::Problem;
+
+impl Call {
+    /// Counts the request against the rate limit of the e-mail address that it names, and fails if
+    /// that is exceeded.
+    pub(crate) fn limit_email(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
+        let checked = self.address.and_then(|_| self.app.limits.check_email(email, device));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Counts a requested mail against the rate limit of the client's IP address, and fails if that
+    /// is exceeded.
+    pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
+        let checked = self.address.and_then(|client| self.app.limits.check_mail(client.ip));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Counts a renewal or logout against its session, and then runs it. A request that meets an
+    /// unavailable node is not counted.
+    pub(crate) async fn limit_session<T>(
+        &self,
+        id: SessionId,
+        is_logout: bool,
+        work: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<T, Problem> {
+        let session = Client::Session(id, is_logout);
+        let checked = self.address.and_then(|_| self.app.limits.check_session(session));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)?;
+        work.await.inspect_err(|problem| {
+            if is_refunded(self.route.budget, problem.code()) {
+                self.app.limits.refund_session(session);
+            }
+        })
+    }
+
+    /// Counts a renewal or logout without a valid token against the client's IP
+    /// address. Returns `rate_limited` if that is exceeded, and otherwise `invalid`.
+    pub(crate) fn limit_invalid_token(&self, invalid: Problem) -> Problem {
+        let own = self.address.filter(|client| !client.is_shared);
+        let checked = own.and_then(|client| self.app.limits.check_invalid_token(client.ip));
+        checked.and_then(|checked| checked.refusal()).unwrap_or(invalid)
+    }
+
+    /// Counts a request that asks for a code or enters one, and fails if this client has sent too many
+    /// for this e-mail address.
+    pub(crate) fn limit_repeats(&self, email: EmailIndex) -> Result<(), Problem> {
+        let (limits, budget) = (&self.app.limits, self.route.budget);
+        let checked = self.address.and_then(|client| limits.check_repeat(budget, email, client.ip));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Gives this request back to the limit of the client's IP address, which is meant for wrong codes.
+    pub(crate) fn refund_correct_code(&self) {
+        self.app.limits.refund(self.route.budget, self.address.map(|client| client.ip), None);
+    }
+}
