@@ -107,7 +107,7 @@ async fn a_signed_in_buyer_reads_on_when_the_address_is_over_its_limit() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
     let auth_ip = Some(Rate::new(6, Duration::from_hours(24)));
-    let (site, _) = shop(RateLimits { auth_ip, ..RateLimits::default() }).await;
+    let (site, _) = shop(RateLimits { auth_ip, auth_account: None, ..RateLimits::default() }).await;
     signed_up(&site, &email(0)).await;
     let sessions = [logged_in(&site, &email(0)).await, logged_in(&site, &email(0)).await];
     let renew = async |tokens: &Value| {
