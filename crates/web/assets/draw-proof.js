@@ -1,4 +1,4 @@
-// The arithmetic of a draw, with WebCrypto. docs/sell/fairness.md has the formats.
+// The arithmetic of a draw, with WebCrypto. docs/reference/draw-formats.md has the formats.
 
 /** @typedef {{ genesis_time: number, period: number }} Beacon */
 /**

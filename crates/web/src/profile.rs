@@ -58,6 +58,14 @@ impl Profile {
         self.details.shipping.is_empty() || self.details.shipping_rule(country).is_some()
     }
 
+    /// Returns whether a form may preselect [`Self::home_country`]. It may not if that is only the
+    /// built-in default, Korea, while the order or else the shop uses another currency.
+    pub(crate) fn can_guess_country(&self, currency: Option<&str>) -> bool {
+        let is_default =
+            self.details.country.is_none() && self.home_country() == Country::default();
+        !is_default || currency.or(self.details.currency.as_deref()).is_none_or(|it| it == "KRW")
+    }
+
     /// Returns the country to assume until the buyer names one: the shop's own if it ships there,
     /// and otherwise the first in its shipping rules.
     pub(crate) fn home_country(&self) -> Country {

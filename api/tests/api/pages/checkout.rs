@@ -172,3 +172,19 @@ async fn stripes_form_may_load_link() {
         ["frame-src", "connect-src"]
     );
 }
+
+/// Regression test: a sale in euros preselected South Korea.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_default_country_is_preselected_only_for_its_own_currency() {
+    let site = super::shop().await;
+    for (user, currency, selected) in [(1, "KRW", "KR"), (2, "EUR", "")] {
+        let price =
+            json!({ "price": { "amount": 1500, "currency": currency }, "no_shipping": false });
+        let product = site.product_of("Lamp", 5, &price).await;
+        let mut buyer = Browser::of_customer(&site, user);
+        buyer.open(&format!("/products/{}", product["id"].as_str().unwrap())).await;
+        buyer.submit("/orders", &[]).await;
+        buyer.shows(&format!("<option value=\"{selected}\" selected"));
+        assert_eq!(buyer.page.matches("\" selected").count(), 1, "{}", buyer.page);
+    }
+}

@@ -30,6 +30,7 @@ account-your-name = Ihr Name
 account-your-order = Ihre Bestellung
 
 address-country = Land
+address-choose-country = Land wählen
 address-country-not-served = In dieses Land liefern wir leider nicht: { $country }. Bitte geben Sie eine andere Lieferadresse an.
 address-optional = (optional)
 

@@ -26,6 +26,7 @@ account-you-are-next = You are next
 account-your-order = Your order
 
 address-country = Country
+address-choose-country = Choose a country
 address-country-not-served = The shop does not deliver to this country: { $country }. Use an address in another one.
 address-optional = (optional)
 

@@ -26,6 +26,7 @@ account-you-are-next = 다음 차례입니다
 account-your-order = 주문 보기
 
 address-country = 국가
+address-choose-country = 국가를 선택해 주세요
 address-country-not-served = 배송할 수 없는 국가입니다: { $country }. 다른 국가의 주소를 입력해 주세요.
 address-optional = (선택)
 

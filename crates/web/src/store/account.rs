@@ -120,7 +120,7 @@ fn new_address_form(v: &Visit, user: &UserBody) -> Markup {
         form.address method="post" action="/account/addresses" {
             (form::key())
             input type="hidden" name="next" value=(v.next());
-            (address_form::fields(v, &address_form::entered(v, Some(user))))
+            (address_form::fields(v, &address_form::entered(v, Some(user)), None))
             button.big { (text!(v, "account-save-address")) }
         }
     }

@@ -116,10 +116,11 @@ fn label(v: &Visit, name: &str) -> String {
 }
 
 /// Renders the inputs of an address form, prefilled from `address`. The country list has those that
-/// the shop ships to, and the address's own.
-pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
+/// the shop ships to, and the address's own. `currency` is that of the order, if the address is for one.
+pub(super) fn fields(v: &Visit, address: &DeliveryAddress, currency: Option<&str>) -> Markup {
     let named = address.country.as_ref().and_then(|code| code.parse().ok());
     let chosen = named.unwrap_or_else(|| v.shop.home_country());
+    let is_open = named.is_none() && !v.shop.can_guess_country(currency);
     let mut offered = countries(v);
     offered.retain(|(country, _)| *country == chosen || v.shop.serves(country.code()));
     // The script adapts the required fields to the chosen country. Without it, the browser may
@@ -138,8 +139,9 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
     html! {
         label { (text!(v, "address-country"))
             select name="country" autocomplete="country" aria-invalid=[is_invalid(v, "country")] required {
+                @if is_open { option value="" selected { (text!(v, "address-choose-country")) } }
                 @for (country, name) in &offered {
-                    option value=(country.code()) selected[*country == chosen]
+                    option value=(country.code()) selected[*country == chosen && !is_open]
                         data-requires=(required_fields(*country).join(" ")) { (name) }
                 }
             }

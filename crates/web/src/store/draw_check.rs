@@ -1,6 +1,6 @@
 //! The page on which anybody can check a draw. It has all the texts, and shows the outcome without
 //! script. `draw-check.js` fetches the draw, does the arithmetic and marks each step.
-//! `docs/sell/fairness.md` has the formats.
+//! `docs/reference/draw-formats.md` has the formats.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -114,7 +114,7 @@ fn forms(
         }
         form.address method="post" action={ (back) "/address" } {
             (form::key()) (hidden("next", &back)) (seen)
-            (address_form::fields(v, &shown))
+            (address_form::fields(v, &shown, Some(&order.total.currency)))
             @if saved.len() < ADDRESSES_MAX {
                 label.choice {
                     input type="checkbox" name="save" value="true" checked[is_checked];
