@@ -55,7 +55,21 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
             assert_eq!(code(&save(file)), 64, "{command}: {file}");
             assert!(!directory.join(next_log).exists());
         }
-        assert_eq!(code(&save("data/n3/damage.json")), 64, "{command}");
+        if command.starts_with("backup") {
+            for _ in 0..2 {
+                until("the backup is saved", || (code(&save("shop.backup")) == 0).then_some(()));
+            }
+        } else {
+            let (before, refused) = (read("shop.backup"), save("shop.backup"));
+            assert!(
+                code(&refused) == 64 && stderr(&refused).contains("holds a backup"),
+                "{command}"
+            );
+            assert!(read("shop.backup") == before, "{command} has changed the backup");
+        }
+        for name in ["damage.json", "live-indexes", "quorum", "reserve", "starts"] {
+            assert_eq!(code(&save(&format!("data/n3/{name}"))), 64, "{command}: {name}");
+        }
         for file in ["log.1", "data/n3/nightly"] {
             write(file, "older");
             until("the file is saved", || (code(&save(file)) == 0).then_some(()));

@@ -8,6 +8,7 @@ use firstcome_domain::Role;
 use firstcome_terminal::client::{Remote, save};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{self, Download, Format};
+use firstcome_terminal::overwrite;
 use firstcome_terminal::parse;
 
 use super::time;
@@ -133,6 +134,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Ledger => op::export_ledger(),
     };
     let revision = if let Some(file) = &args.output {
+        overwrite::check(file)?;
         save(&client, export, BYTE_ORDER_MARK.as_bytes(), file).await?
     } else {
         let mut out = Download::begin();

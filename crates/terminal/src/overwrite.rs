@@ -1,17 +1,31 @@
-//! Keeps a mistyped output path from destroying a key or a node's data.
+//! Keeps a mistyped output path from destroying a key, a backup or a node's data.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use firstcome_input::secret;
 use firstcome_secrets::keys::MasterKey;
-use firstcome_storage::dir;
+use firstcome_storage::{backup, dir};
 
 use crate::exit::{Exit, ExitError};
 
-/// Fails with a usage error if `file` is a readable master key or PEM private key, or has a name that
-/// a node uses in its data directory, even if it does not exist yet. Follows symbolic links. Call
-/// this before writing to a path that the user chose.
+/// Fails with a usage error if `file` is a backup, or if [`check_for_backup`] fails. Call this before
+/// writing to a path that the user chose.
 pub fn check(file: &Path) -> Result<(), ExitError> {
+    let mut head = [0; backup::MAGIC.len()];
+    let is_read =
+        file.is_file() && File::open(file).and_then(|mut it| it.read_exact(&mut head)).is_ok();
+    if is_read && head == *backup::MAGIC {
+        return Err(refusal(file, "holds a backup"));
+    }
+    check_for_backup(file)
+}
+
+/// Fails with a usage error if `file` is a readable master key or PEM private key, or has a name that
+/// a node uses in its data directory, even if it does not exist yet. Follows symbolic links. A new
+/// backup may replace an older one, as a nightly script expects.
+pub fn check_for_backup(file: &Path) -> Result<(), ExitError> {
     // Only regular files are opened, because opening a pipe would block.
     let text = if file.is_file() { secret::read_file(file).ok() } else { None };
     let reason = match text {
@@ -24,8 +38,11 @@ pub fn check(file: &Path) -> Result<(), ExitError> {
         _ if is_node_data(&follow_links(file)) => "is reserved for a node's data",
         _ => return Ok(()),
     };
-    let message = format!("{} {reason}: save to another file", file.display());
-    Err(ExitError::new(Exit::Usage, message))
+    Err(refusal(file, reason))
+}
+
+fn refusal(file: &Path, reason: &str) -> ExitError {
+    ExitError::new(Exit::Usage, format!("{} {reason}: save to another file", file.display()))
 }
 
 /// Follows symbolic links to the file that a write would reach, even if it does not exist yet.
@@ -41,7 +58,7 @@ fn follow_links(file: &Path) -> PathBuf {
     file.canonicalize().unwrap_or(file)
 }
 
-/// Checks whether a path names the identity, lock, log, databases, order archive or records of damage
+/// Checks whether a path names the identity, lock, log, databases, order archive or other files of a node
 /// in a data directory (see docs/internals/disk-format.md). Other files there do not count, because
 /// users may keep their own backups and exports in that directory.
 fn is_node_data(file: &Path) -> bool {
@@ -51,7 +68,8 @@ fn is_node_data(file: &Path) -> bool {
             || matches!(
                 name.to_str(),
                 Some("LOCK" | "order-archive" | "peers.json" | "damage.json")
-            );
+            )
+            || matches!(name.to_str(), Some("live-indexes" | "quorum" | "reserve" | "starts"));
         is_data && entry.with_file_name("node.json").exists()
     })
 }

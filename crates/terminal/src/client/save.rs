@@ -19,7 +19,7 @@ pub async fn save(
     head: &[u8],
     file: &Path,
 ) -> anyhow::Result<Option<u64>> {
-    overwrite::check(file)?;
+    overwrite::check_for_backup(file)?;
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     let cannot = || format!("cannot write {}", file.display());
     let mut part = NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).with_context(cannot)?;

@@ -27,7 +27,8 @@ pub use self::write::BackupWriter;
 const PLAIN: u32 = 3;
 /// The format of an encrypted backup.
 const ENCRYPTED: u32 = 4;
-const MAGIC: &[u8; 17] = b"firstcome backup\n";
+/// What every backup file begins with.
+pub const MAGIC: &[u8; 17] = b"firstcome backup\n";
 /// Every release refuses a longer head.
 const HEAD_BYTES_MAX: u32 = 64 << 10;
 /// The name under which the attachment is sealed, so that it cannot be mistaken for a part of the body.
