@@ -35,7 +35,7 @@ use crate::command::Cli;
 
 /// Returns the clap definition of all commands and their arguments.
 pub fn command_line() -> clap::Command {
-    Cli::command()
+    command::groups::apply(Cli::command())
 }
 
 /// Runs the command that the command line names.

@@ -38,6 +38,10 @@ fn help_names_every_command_and_the_exit_codes() {
         assert!(text.contains(&format!("\n  {command} ")), "{command} is missing:\n{text}");
     }
     assert!(text.contains("Exit codes: 0 success"), "{text}");
+    assert!(text.contains("\nStart:\n  demo "), "{text}");
+    let orders = stdout(&run(here.path(), &["order", "--help"]));
+    let (buyers, staff) = orders.split_once("\nFor staff:\n").expect("two groups");
+    assert!(buyers.contains("\n  pay ") && staff.contains("\n  ship "), "{orders}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! `verify draw`: on the example of docs/sell/fairness.md, on forgeries of it, and on a real node.
+//! `verify draw`: on the example of docs/reference/draw-formats.md, on forgeries of it, and on a real node.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};

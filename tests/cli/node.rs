@@ -345,7 +345,7 @@ fn start_cluster(directory: &Path) -> (Running, String) {
     let mut shown = BufReader::new(child.stdout.take().expect("its output")).lines();
     let running = Running(child);
     let url = shown.by_ref().map_while(Result::ok).find_map(|line| {
-        let url = line.strip_prefix("  n1  ")?;
+        let (_, url) = line.strip_prefix("  n")?.split_once("  ")?;
         Some(url.to_owned())
     });
     // Keeps reading, so that the program can go on writing.
@@ -373,6 +373,33 @@ fn a_cluster_in_one_terminal_stops_with_ctrl_c_and_goes_on_later() {
     let other = run(here.path(), &["cluster", "start", "--nodes", "3", "--dir", "here"]);
     assert_eq!(code(&other), 64, "{}", stderr(&other));
     assert!(stderr(&other).contains("started with --nodes 1"), "{}", stderr(&other));
+    // This needs the same ports, so it cannot be a test of its own.
+    grows_shrinks_and_starts_again(here.path());
+}
+
+/// Regression test: a removed node was restarted every ten seconds, and then kept the cluster from starting.
+fn grows_shrinks_and_starts_again(here: &Path) {
+    let grow = || run(here, &["cluster", "grow", "--dir", "here"]);
+    let ask = |url: &str, words: &[&str]| {
+        run(here, &[&["cluster"], words, &["--url", url, "--key-file", "here/master.key"]].concat())
+    };
+    assert_eq!(code(&grow()), 64, "no cluster runs");
+    let (mut running, url) = start_cluster(here);
+    let invited = stderr(&ask(&url, &["invite"]));
+    assert!(invited.contains("cluster grow") && !invited.contains("sudo"), "{invited}");
+    let grown = grow();
+    assert!(stdout(&grown).starts_with("n2 has joined"), "{}", stderr(&grown));
+    let removed = ask("http://127.0.0.1:8082", &["remove", "n1", "--yes"]);
+    assert_eq!(code(&removed), 0, "{}", stderr(&removed));
+    until("n1 has stopped", || (!here.join("here/n1.pid").exists()).then_some(()));
+    running.signal("INT");
+    assert_eq!(running.0.wait().expect("it ends").code(), Some(0));
+    assert!(!here.join("here/n2/starts").exists(), "Ctrl-C must not count as a crash");
+
+    let (_running, url) = start_cluster(here);
+    assert_eq!(url, "http://127.0.0.1:8082", "n1 is not listed");
+    let members = stdout(&ask(&url, &["members"]));
+    assert!(members.contains("n2") && !members.contains("n1"), "{members}");
 }
 
 /// Story: a container whose name was not known yet when it started ended as if its settings were wrong,

@@ -146,9 +146,14 @@ impl Help {
         let mut rest = arguments.iter().peekable();
         while let Some(word) = rest.peek() {
             let help = self.of(&path);
-            let Some((_, subcommands)) = help.split_once("\nCommands:\n") else { break };
+            let Some((_, rest_of_help)) =
+                help.split_once("COMMAND>\n").or(help.split_once("\nCommands:\n"))
+            else {
+                break;
+            };
+            let subcommands = rest_of_help.split("\nOptions:\n").next().unwrap_or_default();
             let known = |line: &str| line.trim_start().split(' ').next() == Some(word.as_str());
-            let mut subcommands = subcommands.lines().take_while(|line| !line.is_empty());
+            let mut subcommands = subcommands.lines().filter(|line| line.starts_with("  "));
             if word.starts_with('-') {
                 break;
             }

@@ -36,6 +36,8 @@ pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
             direct.push(DirectRoute { app, spec, pattern, slot, handler });
         }
     }
+    let viewer = || async { axum::response::Redirect::permanent("/docs") };
+    let router = router.route("/docs/", axum::routing::get(viewer));
     let unknown = |State(app): State<Arc<App>>, request: Request<Body>| async move {
         pipeline::unmatched(&app, request, Code::NotFound).await
     };

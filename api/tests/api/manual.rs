@@ -48,3 +48,10 @@ async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
         assert!(String::from_utf8(reply.body).unwrap().contains("Page not found"), "{name}");
     }
 }
+
+#[tokio::test]
+async fn the_viewer_is_also_found_with_a_trailing_slash() {
+    let site = Site::start().await;
+    let moved = site.get("/docs/").send().await;
+    assert_eq!((moved.status, moved.header("location")), (308, Some("/docs")));
+}

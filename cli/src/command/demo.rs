@@ -11,13 +11,14 @@ Examples:
   firstcome demo
   firstcome demo --buyers 10000 --units 1000
   firstcome demo --failures 20 --abandon 20    10000 buyers; those in line get what others give up
-  firstcome demo --keep-running        then prints curl commands to buy something yourself
+  firstcome demo --keep-running        then leaves a shop to try, in a browser or with curl
   firstcome demo --json | jq .violations
 
 Starts real node processes in a temporary directory, sells the units to distinct buyers through
-all nodes, kills the leader with SIGKILL mid-sale, restarts it, and checks every unit and every order
-on every node. Buyers who get a unit pay for it, in a sandbox. Exits with 1 if units were oversold or
-left unsold, an order was lost or duplicated, or the money captured is not what the buyers paid.
+all nodes, kills the leader with SIGKILL mid-sale, restarts it, and checks every unit and order
+on every node. Buyers who get a unit pay for it, in a sandbox. Exits with 1 if units were oversold
+or left unsold, an order was lost or duplicated, or the money captured is not what the buyers paid.
+With --json, it also reports latencies and each kind of response.
 
 With --failures or --abandon, buyers who find the sale sold out get in line, and deadlines pass on a
 test clock, in seconds.")]
@@ -43,7 +44,7 @@ pub(crate) struct Args {
     /// Do not kill the leader.
     #[arg(long)]
     no_kill: bool,
-    /// Keep the nodes running afterwards, until Ctrl-C.
+    /// Afterwards, run a shop with an open drop until Ctrl-C, and print the ways into it.
     #[arg(long)]
     keep_running: bool,
 }

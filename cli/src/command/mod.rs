@@ -22,6 +22,7 @@ mod demo;
 mod doctor;
 mod event;
 mod export;
+pub(crate) mod groups;
 mod health;
 mod image;
 mod import;
@@ -81,6 +82,7 @@ use crate::version::Build;
 #[command(after_help = "\
 Examples:
   firstcome demo                      three nodes, 2000 buyers, 500 units, leader killed
+  firstcome demo --keep-running       the same, and then a shop to try
   firstcome serve                     one development node on 127.0.0.1:7400, data in ./data
   firstcome init                      asks a few questions, and sets up a real shop
   firstcome product create --name Lamp --price 15000KRW --stock 100 --no-shipping
@@ -155,7 +157,7 @@ enum Command {
     Sale(sale::Args),
     /// Place, pay, ship, correct and refund orders.
     Order(order::Args),
-    /// Show payments, and close those that no provider can tell the outcome of.
+    /// Show payments, and resolve unknown outcomes.
     Payment(payment::Args),
     /// Wait in line for sold-out stock.
     Waitlist(waitlist::Args),
@@ -165,7 +167,7 @@ enum Command {
     Address(address::Args),
     /// List and follow what happens in the shop.
     Event(event::Args),
-    /// Tell a server of yours what happens in the shop.
+    /// Manage webhooks.
     Webhook(webhook::Args),
     /// List mail that is not sent, resend failed mail, and send a test mail.
     Mail(mail::Args),
@@ -181,7 +183,7 @@ enum Command {
     Shop(shop::Args),
     /// Show log time, and move it on a test cluster.
     Clock(clock::Args),
-    /// Show a cluster's status and change its members.
+    /// Run a trial cluster, show a cluster's status, and change its members.
     Cluster(cluster::Args),
     /// Take a node out of service, and back in.
     Node(node::Args),
@@ -197,7 +199,7 @@ enum Command {
     Debug(debug::Args),
     /// Check whether a node is ready.
     Health(health::Args),
-    /// Save everything to a file, check it, and go on with it.
+    /// Save, verify and restore backups.
     Backup(backup::Args),
     /// Continue with one node after a majority is lost for good.
     Recover(recover::Args),

@@ -36,7 +36,7 @@ pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
     let here = format!("on firstcome {}", words.join(" "));
     let urls = verb.try_get_many::<String>("url").ok().flatten();
     match words[..] {
-        ["cluster", "start" | "join"] | ["keys", "init" | "add"] | ["verify", "local"] => {
+        ["cluster", "start" | "grow" | "join"] | ["keys", "init" | "add"] | ["verify", "local"] => {
             unused(&REMOTE, &here);
             unused(&CERTIFICATES, &here);
         }
@@ -58,7 +58,7 @@ pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
         unused(&[LOCAL], &here);
     }
     match words[..] {
-        ["export" | "completions" | "man", ..] | ["cluster", "start"] => {
+        ["export" | "completions" | "man", ..] | ["cluster", "start" | "grow"] => {
             unused(&[JSON, QUIET], &here);
         }
         [

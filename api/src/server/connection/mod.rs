@@ -591,7 +591,7 @@ mod tests {
         }
     }
 
-    /// The table in docs/operate/traffic.md.
+    /// The table in docs/internals/testing.md.
     #[tokio::test(start_paused = true)]
     async fn strange_requests_are_answered_as_documented() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
@@ -630,8 +630,8 @@ mod tests {
             let after = if after < 1 { "at once".to_owned() } else { format!("after {after} s") };
             table.extend(["| ", what, " | ", &answers, " | ", &after, " |\n"]);
         }
-        let documented = include_str!("../../../../docs/operate/traffic.md");
-        assert!(documented.contains(&table), "traffic.md has another table than\n{table}");
+        let documented = include_str!("../../../../docs/internals/testing.md");
+        assert!(documented.contains(&table), "testing.md has another table than\n{table}");
     }
 
     /// A proxy that uses the other length would treat the second request as part of the first.

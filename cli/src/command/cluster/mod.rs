@@ -1,5 +1,6 @@
 //! `firstcome cluster ...`: status and membership of a cluster, and one on this machine.
 
+mod grow;
 mod start;
 mod status;
 
@@ -8,6 +9,7 @@ use firstcome_api_types::host::InvitationBody;
 use firstcome_api_types::membership::{LeaderTransferBody, NewAddress, NewMember, Transfer};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_load::local_cluster;
 use firstcome_terminal::client::{Remote, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{self, Format, object};
@@ -23,6 +25,7 @@ use crate::host::token::Token;
 #[command(after_help = "\
 Examples:
   firstcome cluster start                     three nodes on this machine, until Ctrl-C
+  firstcome cluster grow                      a fourth node for that cluster
   firstcome cluster status --url http://127.0.0.1:8081
   firstcome cluster status --local            works even without a leader
   sudo firstcome cluster invite               a token for `firstcome join`
@@ -44,6 +47,8 @@ pub(crate) struct Args {
 enum Verb {
     /// Run a cluster on this machine, to try it out; Ctrl-C stops it.
     Start(start::Args),
+    /// Add a node to the cluster that `cluster start` runs.
+    Grow(grow::Args),
     /// Run a new node, and make it a member of a running cluster.
     #[command(after_help = "\
 Example, on the new machine, with the master key of the cluster:
@@ -127,6 +132,7 @@ enum RemoteVerb {
 pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Start(args) => wait(async move { start::run(&args).await }),
+        Verb::Grow(args) => wait(grow::run(args)),
         Verb::Join(args) => serve::join(&args, format.is_json()),
         Verb::Invite => wait(invite(args.remote, format)),
         Verb::Remote(verb) => wait(run_remote(args.remote, verb, args.local, format)),
@@ -137,12 +143,20 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 /// master key. The token is a secret, because redeeming it yields that key.
 async fn invite(remote: Remote, format: Format) -> anyhow::Result<Exit> {
     let master = remote.master_key()?;
-    let (token, InvitationBody { id, expires_at, .. }) =
-        Token::invite(&remote.client_of_key(Role::Admin)?, &master).await?;
+    let client = remote.client_of_key(Role::Admin)?;
+    let is_trial = known_cluster(&client).await.is_ok_and(|it| it.name == local_cluster::NAME);
+    if is_trial {
+        output::note(
+            "A trial cluster needs no token. To add a node, run `firstcome cluster grow`.",
+        );
+    }
+    let (token, InvitationBody { id, expires_at, .. }) = Token::invite(&client, &master).await?;
     if format.is_json() {
         output::json(
             &json!({"object": "invitation", "id": id, "token": token.to_string(), "expires_at": expires_at}),
         );
+    } else if is_trial {
+        output::line(&token.to_string());
     } else {
         output::line(&token.to_string());
         output::note(&format!(

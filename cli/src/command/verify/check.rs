@@ -1,4 +1,4 @@
-//! The checks of one draw, in the order of docs/sell/fairness.md. Each gives a sentence either way.
+//! The checks of one draw, in the order of docs/reference/draw-formats.md. Each gives a sentence either way.
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;

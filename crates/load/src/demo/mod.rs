@@ -3,6 +3,7 @@
 //! `buyers` simulates the customers, `paying` what they do with an order, and `line` what becomes of
 //! units that are not paid for. `sale` records their responses, `progress` shows the sale while it
 //! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told.
+//! `shop` is what `--keep-running` leaves.
 
 mod buyers;
 mod line;
@@ -10,6 +11,7 @@ mod paying;
 mod plan;
 mod progress;
 mod sale;
+mod shop;
 mod status;
 mod verdict;
 
@@ -49,10 +51,11 @@ pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
         _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
     };
     if plan.keep_running && exit == Exit::Done {
-        tell_what_to_try(&cluster, &sale_id);
+        shop::open(&cluster, &sale_id).await?;
         tokio::select! {
             interrupted = tokio::signal::ctrl_c() => interrupted?,
             _ = terminate.recv() => {}
+            () = shop::print_codes(&cluster) => {}
         }
         // Lets the terminal print ^C before the prompt returns.
         sleep(Duration::from_millis(10)).await;
@@ -167,25 +170,6 @@ async fn kill_leader(
             .say(&format!("purchases went on after {:.1} s without a leader", span.as_secs_f64()));
     }
     Ok(Outage { leader, purchases_before, without_leader })
-}
-
-/// Prints `curl` commands, with new tokens, that add stock and buy a unit on the running cluster.
-fn tell_what_to_try(cluster: &LocalCluster, sale_id: &str) {
-    let address = cluster.addresses().into_iter().next().unwrap_or_default();
-    let staff = cluster.keys.mint(fresh_user(), Role::Admin, 86_400);
-    let buyer = cluster.keys.mint(fresh_user(), Role::Customer, 86_400);
-    output::line(&format!(
-        "\nThe nodes are still running. Put ten more units on sale, then buy one:\n\n\
-         curl -sS http://{address}/v1/admin/sales/{sale_id}/stock-adjustments \\\n  \
-         -H 'Authorization: Bearer {staff}' \\\n  \
-         -H 'Idempotency-Key: more-1' -H 'Content-Type: application/json' \\\n  \
-         -d '{{\"delta\": 10, \"reason\": \"more\"}}'\n\n\
-         curl -sS http://{address}/v1/orders \\\n  \
-         -H 'Authorization: Bearer {buyer}' \\\n  \
-         -H 'Idempotency-Key: mine-1' -H 'Content-Type: application/json' \\\n  \
-         -d '{{\"lines\": [{{\"sale_id\": \"{sale_id}\", \"quantity\": 1}}]}}'\n\n\
-         Press Ctrl-C to stop them."
-    ));
 }
 
 /// Prints a line, unless the output is JSON.

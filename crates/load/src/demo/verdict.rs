@@ -24,6 +24,20 @@ const CATCH_UP_LIMIT: Duration = Duration::from_secs(30);
 /// Pause between two checks of the applied revisions.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 
+/// The facts that the text shows, if the run has them. The JSON has all.
+const SHOWN: [&str; 10] = [
+    "buyers",
+    "units",
+    "orders",
+    "duplicates",
+    "acknowledged_orders_missing",
+    "money_paid_by_buyers",
+    "money_captured",
+    "payment_failed",
+    "abandoned",
+    "served_from_the_line",
+];
+
 /// The result of the checks.
 pub(super) struct Verdict {
     nodes: Vec<Stock>,
@@ -221,18 +235,9 @@ impl Verdict {
         };
         let nodes: Vec<_> = self.nodes.iter().map(row).collect();
         let mut text = format!("\n{}\n", table(&headers, &nodes));
-        for (name, value) in &self.facts {
+        for (name, value) in self.facts.iter().filter(|(name, _)| SHOWN.contains(name)) {
             let value = field(&json!({ "value": value }), "value");
             text.push_str(&format!("{:<28}  {value}\n", name.replace('_', " ")));
-        }
-        for (title, counts) in [
-            ("second orders", &self.second_orders),
-            ("answers", &self.answers),
-            ("retried after", &self.retries),
-        ] {
-            for (label, count) in counts {
-                text.push_str(&format!("{title:<28}  {count} x {label}\n"));
-            }
         }
         if self.violations.is_empty() {
             text.push_str("\nNothing oversold, nothing lost, nothing duplicated.\n");

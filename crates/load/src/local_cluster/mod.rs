@@ -3,6 +3,8 @@
 //! The nodes end with the command that started them, however it ends: each node exits when the pipe
 //! from this process is closed, and dropping the cluster kills those that do not.
 
+mod added;
+
 use std::fs::{File, OpenOptions};
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
@@ -20,10 +22,18 @@ use firstcome_terminal::client::{Client, ClientTls};
 use firstcome_terminal::credentials::{self, KEY_FILE_VARIABLE};
 use firstcome_terminal::exit::{Exit, ExitError};
 use rand::RngExt as _;
+use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
+
+pub use self::added::add_node;
+
+/// The name of every cluster that this module starts.
+pub const NAME: &str = "loopback";
 
 /// Longest time to become ready, on a busy machine.
 const READY_LIMIT: Duration = Duration::from_secs(30);
+/// Longest time for a clean stop.
+const STOP_LIMIT: Duration = Duration::from_secs(15);
 /// Longest time to exit before a node is killed.
 const EXIT_LIMIT: Duration = Duration::from_secs(2);
 /// Pause between two checks whether a node is ready.
@@ -47,9 +57,38 @@ struct NodeProcess {
     /// More arguments for `serve`.
     extra: Vec<String>,
     child: Option<Child>,
+    /// Whether it has joined the cluster later, instead of forming it.
+    is_added: bool,
+    /// Whether it has exited because it is no longer a member.
+    is_removed: bool,
 }
 
 impl NodeProcess {
+    /// Describes a node whose files are under `root`, without starting it.
+    fn new(root: &Path, name: String, api_port: u16) -> Self {
+        Self {
+            data_dir: root.join(&name),
+            log: root.join(format!("{name}.log")),
+            name,
+            api: format!("127.0.0.1:{api_port}"),
+            extra: Vec::new(),
+            child: None,
+            is_added: false,
+            is_removed: false,
+        }
+    }
+
+    /// Reaps the process if it has exited, and returns its exit status.
+    fn reap(&mut self) -> anyhow::Result<Option<ExitStatus>> {
+        let status = self.child.as_mut().map(Child::try_wait).transpose()?.flatten();
+        if let Some(status) = status {
+            self.child = None;
+            self.is_removed = status.code().map(Exit::of_code) == Some(Exit::Removed);
+            self.remove_pid_file();
+        }
+        Ok(status)
+    }
+
     /// Returns the path of the node's PID file.
     fn id_file(&self) -> PathBuf {
         self.log.with_extension("pid")
@@ -117,8 +156,8 @@ impl LocalCluster {
         }
     }
 
-    /// Starts `count` nodes whose files stay in `root`, reusing any data that is there, and waits
-    /// until all are ready. The ports are those of the example `cluster.toml`. Fails if any of them
+    /// Starts `count` nodes whose files stay in `root`, reusing any data that is there, and those
+    /// that were added later. Waits until all members are ready. The ports are those of the example `cluster.toml`. Fails if any of them
     /// is in use.
     pub async fn start_in(root: &Path, count: usize) -> anyhow::Result<Self> {
         std::fs::create_dir_all(root)
@@ -126,16 +165,36 @@ impl LocalCluster {
         let mut ports = Vec::new();
         for (api, peer) in (FIRST_API_PORT..).zip(FIRST_PEER_PORT..).take(count) {
             for port in [api, peer] {
-                TcpListener::bind(("127.0.0.1", port)).map_err(|error| {
-                    let message = format!("port {port} on 127.0.0.1 cannot be used: {error}");
-                    ExitError::new(Exit::Temporary, message)
-                })?;
+                require_free(port)?;
                 ports.push(port);
             }
         }
         let mut cluster = Self::prepare(root, &ports, &[])?;
-        cluster.begin().await?;
+        (0..count).try_for_each(|at| cluster.spawn(at, true))?;
+        // The added nodes may be needed for a majority.
+        while cluster.start_added()?.is_some() {}
+        cluster.wait_ready().await?;
         Ok(cluster)
+    }
+
+    /// Starts the next node, if [`add_node`] has added one. Returns its name.
+    pub fn start_added(&mut self) -> anyhow::Result<Option<String>> {
+        let (at, root) = (self.nodes.len(), self.config.parent().unwrap_or(Path::new("")));
+        let number = u16::try_from(at + 1)?;
+        let (name, [api_port, _]) = added::node(number);
+        if !added::settings_of(root, &name).exists() {
+            return Ok(None);
+        }
+        added::write_settings(root, number)?;
+        self.nodes
+            .push(NodeProcess { is_added: true, ..NodeProcess::new(root, name.clone(), api_port) });
+        self.spawn(at, false)?;
+        Ok(Some(name))
+    }
+
+    /// Returns whether the node with index `at` has exited because it is no longer a member.
+    pub fn is_removed(&self, at: usize) -> bool {
+        self.nodes.get(at).is_some_and(|node| node.is_removed)
     }
 
     /// Writes `cluster.toml` and a master key to `root` if they are missing, and starts no node.
@@ -156,7 +215,7 @@ impl LocalCluster {
         } else if !earlier.starts_with(&text) {
             let message = format!(
                 "{} holds a cluster that was started with --nodes {}: start as many, or choose another \
-                 --dir",
+                 --dir. `firstcome cluster grow` adds a node",
                 root.display(),
                 earlier.matches("name = \"n").count()
             );
@@ -198,11 +257,7 @@ impl LocalCluster {
     pub fn ended(&mut self) -> anyhow::Result<Vec<(usize, ExitStatus)>> {
         let mut ended = Vec::new();
         for (at, node) in self.nodes.iter_mut().enumerate() {
-            if let Some(status) = node.child.as_mut().map(Child::try_wait).transpose()?.flatten() {
-                node.child = None;
-                node.remove_pid_file();
-                ended.push((at, status));
-            }
+            ended.extend(node.reap()?.map(|status| (at, status)));
         }
         Ok(ended)
     }
@@ -278,7 +333,8 @@ impl LocalCluster {
         self.spawn(at, false)
     }
 
-    /// Waits until every node reports that it is ready. If a node exited, fails with its log.
+    /// Waits until every node is ready or has learned that it was removed. If a node exited for another
+    /// reason, fails with its log.
     pub(crate) async fn wait_ready(&mut self) -> anyhow::Result<()> {
         let deadline = Instant::now() + READY_LIMIT;
         for at in 0..self.nodes.len() {
@@ -289,6 +345,9 @@ impl LocalCluster {
                     break;
                 }
                 self.check_alive(at)?;
+                if self.is_removed(at) {
+                    break;
+                }
                 if Instant::now() > deadline {
                     let message = format!("a node was not ready after 30 s; {}", self.tail(at));
                     return Err(ExitError::new(Exit::Temporary, message).into());
@@ -299,13 +358,31 @@ impl LocalCluster {
         Ok(())
     }
 
+    /// Asks the nodes to stop, and waits for them. Their files stay, and several starts without a clean
+    /// stop would raise the alarm `restart_loop`.
+    fn stop_cleanly(&mut self) {
+        for child in self.nodes.iter().filter_map(|node| node.child.as_ref()) {
+            // An error means that it has already exited.
+            kill_process(Pid::from_child(child), Signal::TERM).ok();
+        }
+        let deadline = Instant::now() + STOP_LIMIT;
+        while self.ended().is_ok()
+            && self.nodes.iter().any(|node| node.child.is_some())
+            && Instant::now() < deadline
+        {
+            std::thread::sleep(POLL_PAUSE);
+        }
+    }
+
     fn check_alive(&mut self, at: usize) -> anyhow::Result<()> {
         let child = self.nodes.get_mut(at).and_then(|node| node.child.as_mut());
-        let ended = child.map(Child::try_wait).transpose()?.flatten();
-        ended.map_or(Ok(()), |status| {
+        let Some(status) = child.map(Child::try_wait).transpose()?.flatten() else { return Ok(()) };
+        if status.code().map(Exit::of_code) == Some(Exit::Removed) {
+            self.nodes[at].reap().map(drop)
+        } else {
             let message = format!("a node exited unexpectedly ({status}); {}", self.tail(at));
             Err(ExitError::new(Exit::Bug, message).into())
-        })
+        }
     }
 
     /// The last lines of a node's log.
@@ -329,10 +406,13 @@ impl LocalCluster {
         for name in names.filter(|name| name.as_encoded_bytes().starts_with(b"FIRSTCOME_")) {
             command.env_remove(name);
         }
+        let own_config = node.is_added.then(|| node.log.with_extension("toml"));
+        // `cluster join` also starts a node that has joined, and finishes a join that was interrupted.
+        command.args(if node.is_added { &["cluster", "join"][..] } else { &["serve"] });
         command
             .env(KEY_FILE_VARIABLE, &self.key_file)
-            .args(["serve", "--stop-with-parent", "--node", &node.name, "--config"])
-            .arg(&self.config)
+            .args(["--stop-with-parent", "--node", &node.name, "--config"])
+            .arg(own_config.as_ref().unwrap_or(&self.config))
             .arg("--data-dir")
             .arg(&node.data_dir)
             .args(bootstrap.then_some("--bootstrap"))
@@ -353,6 +433,9 @@ impl LocalCluster {
 
 impl Drop for LocalCluster {
     fn drop(&mut self) {
+        if self.directory.is_none() {
+            self.stop_cleanly();
+        }
         // A node that exits by itself writes its counters for `deploy/pgo.sh`.
         for child in self.nodes.iter_mut().filter_map(|node| node.child.as_mut()) {
             child.stdin = None;
@@ -375,26 +458,27 @@ impl Drop for LocalCluster {
 /// Returns one unstarted node under `root` for each pair of API and peer port, and the text of
 /// their `cluster.toml`. Writes nothing.
 fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
-    let mut text = "cluster.name = \"loopback\"\ncluster.nodes = [\n".to_owned();
+    let mut text = format!("cluster.name = \"{NAME}\"\ncluster.nodes = [\n");
     let mut nodes = Vec::new();
     for (at, pair) in ports.chunks_exact(2).enumerate() {
         let &[api, peer] = pair else { continue };
         let name = format!("n{}", at + 1);
-        let api = format!("127.0.0.1:{api}");
-        text.push_str(&format!(
-            "  {{ name = \"{name}\", api = \"{api}\", peer = \"127.0.0.1:{peer}\" }},\n"
-        ));
-        nodes.push(NodeProcess {
-            data_dir: root.join(&name),
-            log: root.join(format!("{name}.log")),
-            name,
-            api,
-            extra: Vec::new(),
-            child: None,
-        });
+        text.push_str(&entry(&name, [api, peer]));
+        nodes.push(NodeProcess::new(root, name, api));
     }
     text.push_str("]\n");
     (nodes, text)
+}
+
+/// Returns a node's line in `cluster.nodes`.
+fn entry(name: &str, [api, peer]: [u16; 2]) -> String {
+    format!("  {{ name = \"{name}\", api = \"127.0.0.1:{api}\", peer = \"127.0.0.1:{peer}\" }},\n")
+}
+
+fn require_free(port: u16) -> Result<(), ExitError> {
+    TcpListener::bind(("127.0.0.1", port)).map(drop).map_err(|error| {
+        ExitError::new(Exit::Temporary, format!("port {port} on 127.0.0.1 cannot be used: {error}"))
+    })
 }
 
 /// Finds free ports.

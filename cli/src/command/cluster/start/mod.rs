@@ -3,7 +3,7 @@
 mod configured;
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use firstcome_load::local_cluster::LocalCluster;
 use firstcome_terminal::exit::Exit;
@@ -32,11 +32,7 @@ pub(super) async fn run(args: &Args) -> anyhow::Result<Exit> {
     if let Some(file) = &args.config {
         return configured::run(file).await;
     }
-    output::line(&format!(
-        "starting {} nodes with their files in {}",
-        args.nodes,
-        args.dir.display()
-    ));
+    output::line(&format!("starting the nodes, with their files in {}", args.dir.display()));
     tokio::select! {
         ended = serve(args) => ended,
         pressed = tokio::signal::ctrl_c() => {
@@ -49,33 +45,48 @@ pub(super) async fn run(args: &Args) -> anyhow::Result<Exit> {
 
 async fn serve(args: &Args) -> anyhow::Result<Exit> {
     let mut cluster = LocalCluster::start_in(&args.dir, usize::from(args.nodes)).await?;
-    let (names, addresses) = (cluster.names(), cluster.addresses());
-    for (name, address) in names.iter().zip(&addresses) {
+    let nodes = cluster.names().into_iter().zip(cluster.addresses()).enumerate();
+    let members: Vec<_> = nodes.filter(|(at, _)| !cluster.is_removed(*at)).map(|it| it.1).collect();
+    for (name, address) in &members {
         output::line(&format!("  {name}  http://{address}"));
     }
     let dir = args.dir.display();
-    let first = addresses.first().map_or("", String::as_str);
+    // The examples kill and remove another node than the one that the commands talk to.
+    let last = members.last().map(|(name, _)| name.clone()).unwrap_or_default();
+    let (n1, first) = members.into_iter().next().unwrap_or_default();
     output::line(&format!(
         "\nIn another terminal:\n\n  \
          export FIRSTCOME_URL=http://{first} FIRSTCOME_MASTER_KEY_FILE={dir}/master.key\n  \
          firstcome cluster status\n  \
          firstcome product create --name Lamp --price 15000KRW --stock 100 --no-shipping\n\n\
          The shop is at http://{first}/, and its console at http://{first}/console.\n\
-         While it has no admin, this shows a link that creates one: grep token= {dir}/n1.log\n\
-         The nodes log to {dir}/n1.log and so on. Kill one, and the others go on: \
-         kill -9 $(cat {dir}/n1.pid)\n\
+         While it has no admin, this shows a link that creates one: grep token= {dir}/{n1}.log\n\
+         The nodes log to {dir}/{n1}.log and so on. Kill one, and the others go on: \
+         kill -9 $(cat {dir}/{last}.pid)\n\
+         To add a node: firstcome cluster grow --dir {dir}\n\
+         To remove one: firstcome cluster remove {last}\n\
          Ctrl-C stops them all."
     ));
+    let mut away: Vec<(usize, Instant)> = Vec::new();
     loop {
         sleep(LOOK_PERIOD).await;
+        if let Some(name) = cluster.start_added()? {
+            output::line(&format!("{name} is joining"));
+        }
+        for at in away.extract_if(.., |(_, until)| *until <= Instant::now()).map(|(at, _)| at) {
+            cluster.restart(at)?;
+            output::line(&format!("{} is starting", cluster.names()[at]));
+        }
         for (at, status) in cluster.ended()? {
-            let name = names.get(at).map_or("", String::as_str);
+            let name = &cluster.names()[at];
+            if cluster.is_removed(at) {
+                output::line(&format!("{name} was removed from the cluster, and stays stopped"));
+                continue;
+            }
             output::line(&format!(
                 "{name} has ended ({status}), see {dir}/{name}.log; it starts again in 10 s"
             ));
-            sleep(AWAY).await;
-            cluster.restart(at)?;
-            output::line(&format!("{name} is starting"));
+            away.push((at, Instant::now() + AWAY));
         }
     }
 }
