@@ -13,7 +13,7 @@ use crate::support::http::Request;
 use crate::support::process::{Running, firstcome, ok, run};
 use crate::support::serve::{SERVE, serving};
 
-pub(crate) const PAGE: &str = include_str!("../../docs/sell/fairness.md");
+pub(crate) const PAGE: &str = include_str!("../../docs/reference/draw-formats.md");
 
 pub(crate) struct DrawShop {
     pub(crate) node: Option<Running>,
@@ -109,7 +109,7 @@ pub(crate) fn verify(directory: &Path, arguments: &str) -> Output {
 
 /// The block that follows the name of a file in the example.
 pub(crate) fn example_file(name: &str) -> &'static str {
-    let example = PAGE.split_once("### Example").expect("the example").1;
+    let example = PAGE.split_once("## Example").expect("the example").1;
     let block = example.split_once(&format!("`{name}`")).expect("the name").1.split("```").nth(1);
     block.and_then(|block| block.split_once('\n')).expect("its block").1
 }

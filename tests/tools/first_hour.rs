@@ -1,16 +1,32 @@
-//! `docs/sell/first-hour.md`: every command of it, in its order, prints what the page says.
+//! The commands of `docs/sell/first-hour.md` and of the README, run in order and as they are printed.
 
+use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::process::Stdio;
+use std::sync::{Mutex, PoisonError, mpsc};
 
 use crate::install::require;
 use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::process::Running;
-use crate::support::transcript::{Shell, Step, steps, terminal};
+use crate::support::transcript::{Shell, Step, fits, steps, terminal};
+
+/// Both pages use the same ports.
+static PORTS: Mutex<()> = Mutex::new(());
 
 #[test]
 fn every_command_of_the_first_hour_prints_what_the_page_says() {
+    assert!(follow("docs/sell/first-hour.md") > 30);
+}
+
+#[test]
+fn every_command_of_the_readme_prints_what_it_says() {
+    assert!(follow("README.md") > 8);
+}
+
+/// Runs the commands of a page, and returns their number.
+fn follow(page: &str) -> usize {
+    let _ports = PORTS.lock().unwrap_or_else(PoisonError::into_inner);
     for port in [7400, 8081, 8082, 8083, 9091, 9092, 9093] {
         let is_free = TcpListener::bind(("127.0.0.1", port)).is_ok();
         assert!(is_free, "the page uses port {port}: stop what listens there");
@@ -19,9 +35,9 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
     let here = tempfile::tempdir().expect("a directory");
     let mut shell = Shell::open(here.path());
     let mut node: Option<Running> = None;
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/sell/first-hour.md");
+    let page = format!("{}/{page}", env!("CARGO_MANIFEST_DIR"));
     let steps = steps(&std::fs::read_to_string(page).expect("the page"));
-    assert!(steps.len() > 30, "{}", steps.len());
+    let count = steps.len();
     for Step { is_node, command, printed } in steps {
         if !is_node {
             shell.check(&command, &printed);
@@ -33,8 +49,24 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
         }
         let mut started = terminal("bash", here.path());
         started.args(["-c", &format!("exec {command}")]);
-        started.stdout(Stdio::null()).stderr(Stdio::null());
-        node = Some(Running(started.spawn().expect("bash")));
+        let mut child = started.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("bash");
+        let (output, (sender, lines)) = (child.stdout.take().expect("its output"), mpsc::channel());
+        std::thread::spawn(move || {
+            BufReader::new(output)
+                .lines()
+                .map_while(Result::ok)
+                .for_each(|it| drop(sender.send(it)));
+        });
+        node = Some(Running(child));
+        if command.contains("demo") {
+            // This ends early if the demo does.
+            let shown: Vec<_> = lines.iter().take_while(|it| !it.starts_with("Ctrl-C")).collect();
+            let shown = shown.join("\n");
+            assert!(fits(&shown, printed.trim_end()), "{shown}\n-- the page says:\n{printed}");
+            let curl = shown.find("curl -sS").map(|at| shown[at..].trim_end()).expect("a purchase");
+            shell.check(curl, "{\"object\":\"order\",...");
+            continue;
+        }
         let ports: &[u16] = if command.contains("cluster") { &[8081, 8082, 8083] } else { &[7400] };
         for port in ports {
             until("the node is ready", || {
@@ -43,4 +75,5 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
             });
         }
     }
+    count
 }

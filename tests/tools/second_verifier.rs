@@ -1,4 +1,4 @@
-//! `verify_draw.py`, which was written from docs/sell/fairness.md alone, agrees with `firstcome verify draw`.
+//! `verify_draw.py`, which was written from docs/reference/draw-formats.md alone, agrees with `firstcome verify draw`.
 
 use std::fs;
 use std::path::Path;

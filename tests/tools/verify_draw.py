@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Verify a draw, using only what docs/sell/fairness.md says.
+"""Verify a draw, using only what docs/reference/draw-formats.md says.
 
 Prints {root, places, place, interventions, fate} as JSON, or exits 1 with the
 reason on stderr. `place` and `fate` are the receipt's.

@@ -4,7 +4,7 @@
 //! Merkle tree ([`tree`]), and the opening fixes its root. One command then supplies the
 //! randomness, from which every node computes any place ([`shuffle`]), so nothing is sorted or
 //! rewritten. A cursor moves through the places as the waitlist is served, and the [`report`]
-//! records what became of them. `docs/sell/fairness.md` has the formats.
+//! records what became of them. `docs/reference/draw-formats.md` has the formats.
 
 pub mod command;
 pub(crate) mod list;

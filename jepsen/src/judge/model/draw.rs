@@ -1,4 +1,4 @@
-//! The arithmetic of a draw, as `docs/sell/fairness.md` states it: leaves, root, seed and shuffle, and
+//! The arithmetic of a draw, as `docs/reference/draw-formats.md` states it: leaves, root, seed and shuffle, and
 //! the signed bytes of its outcome.
 
 use std::collections::BTreeMap;
