@@ -87,11 +87,6 @@ fn a_sold_out_drop_is_repeated_as_a_second_round_and_paid_on_a_small_phone() {
     run("next-drop");
 }
 
-#[test]
-fn a_newcomer_buys_from_the_shop_of_the_demo_in_six_steps() {
-    run("demo");
-}
-
 fn run(name: &str) {
     let _shared = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
     run_with(name, &[]);

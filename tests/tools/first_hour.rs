@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError, mpsc};
 use crate::install::require;
 use crate::support::cluster::until;
 use crate::support::http::Request;
-use crate::support::process::Running;
+use crate::support::process::{OWN, Running, code, program, stderr};
 use crate::support::transcript::{Shell, Step, fits, steps, terminal};
 
 /// Both pages use the same ports.
@@ -22,6 +22,15 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
 #[test]
 fn every_command_of_the_readme_prints_what_it_says() {
     assert!(follow("README.md") > 8);
+}
+
+/// This is not among the other browser tests, because their fault build cannot run the demo.
+#[test]
+fn a_newcomer_buys_from_the_shop_of_the_demo_in_six_steps() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/run.sh");
+    let here = tempfile::tempdir().expect("a directory");
+    let ran = program(script, here.path(), &["demo", OWN]).output().expect("it starts");
+    assert_eq!(code(&ran), 0, "{}", stderr(&ran));
 }
 
 /// Runs the commands of a page, and returns their number.
