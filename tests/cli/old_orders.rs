@@ -46,21 +46,19 @@ fn goes_on(level: u64) {
     };
     assert!(level == 1 || names.iter().any(queues_a_mail));
     shop.run("upgrade finalize");
-    assert_eq!(terminate(node), 0);
-
-    let (node, relay) = (shop.start_with(&[LOOPBACK]), Relay::start());
+    // The relay is connected before the restart. Otherwise the node could write a mail to a file first.
+    let relay = Relay::start();
     shop.run(&format!(
         "connection set smtp --host 127.0.0.1 --port {} --tls none --from shop@example.com",
         relay.port
     ));
+    assert_eq!(terminate(node), 0);
+
+    let node = shop.start_with(&[LOOPBACK]);
     // Skips the backoff of the mails that have already been tried.
     shop.run("clock advance 10m");
     until("the old mails have left", || order_mails(&shop).is_empty().then_some(()));
-    // Until the relay was connected, the node wrote its mail to files.
-    let files = std::fs::read_dir(shop.here.path().join("data/mail")).into_iter().flatten();
-    let written = files.filter_map(|file| std::fs::read_to_string(file.ok()?.path()).ok());
-    let written = written.filter(|mail| mail.contains("OLD-LEVEL-1")).count();
-    assert_eq!(relay.with("OLD-LEVEL-1").len() + written, usize::from(level > 1));
+    assert_eq!(relay.with("OLD-LEVEL-1").len(), usize::from(level > 1));
 
     let steps: usize = names.iter().map(|name| fulfil(&shop, name)).sum();
     assert!(steps > 1, "{steps}");

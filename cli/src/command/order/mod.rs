@@ -54,8 +54,8 @@ Examples:
   firstcome order ship K0F3QZ --tracking-no 1Z999 --carrier UPS
   firstcome order refund K0F3QZ --amount 5.00EUR
 
-Without a session or a token, each `create` acts as a new customer (use --subject usr_... for the
-same one), and what follows acts as whoever placed the order.")]
+Without a session or a token, each `create` acts as a new customer. To order as the same one again,
+pass --subject usr_... Later commands about an order act as the customer who placed it.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

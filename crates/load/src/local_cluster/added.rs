@@ -27,8 +27,11 @@ pub(super) fn settings_of(root: &Path, name: &str) -> PathBuf {
 pub fn add_node(root: &Path) -> anyhow::Result<(String, String)> {
     let is_taken = |name: &str| root.join(name).exists() || settings_of(root, name).exists();
     let free = (1..=NUMBER_MAX).find(|number| !is_taken(&node(*number).0));
-    let number = free
-        .with_context(|| format!("a trial cluster has at most {NUMBER_MAX} nodes in its life"))?;
+    let number = free.with_context(|| {
+        format!(
+            "this cluster has used all {NUMBER_MAX} node names: start a new one with another --dir"
+        )
+    })?;
     let (name, ports) = node(number);
     ports.into_iter().try_for_each(super::require_free)?;
     write_settings(root, number)?;
