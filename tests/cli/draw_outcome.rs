@@ -239,5 +239,12 @@ fn a_busy_shop_is_not_accused_of_removing_its_outcome() {
         let printed = exits(home, exit, &format!("{page} --earlier first"));
         assert!(printed.contains(said), "{printed}");
         exits(home, 0, &page);
+
+        // A copy gives the same verdict as the shop did when it was saved.
+        exits(home, 0, &format!("{page} --save {status}"));
+        assert!(exits(home, exit, &format!("{status} --earlier first")).contains(said));
+        exits(home, 0, &format!("{} --save {status}", shop.page(&drop.sale)));
+        exits(home, 0, &format!("{status} --earlier first"));
+        assert!(!home.join(format!("{status}/incomplete.txt")).exists());
     }
 }

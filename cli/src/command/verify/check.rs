@@ -90,7 +90,9 @@ pub(super) fn check(
     Report {
         closed_before_draw: draw.json["closed_before_draw"] == true,
         outcome: outcome.map(|it| it.json.clone()),
-        summary: outcome.map(Outcome::summary).or_else(|| reported.as_ref().err().cloned()),
+        summary: outcome
+            .map(Outcome::summary)
+            .or_else(|| reported.as_ref().err().map(ToString::to_string)),
         interventions: outcome.map(|it| it.body.interventions()),
         intervention_details: outcome.map(Outcome::interventions).unwrap_or_default(),
         sale_id: draw.sale.to_string(),

@@ -10,6 +10,7 @@ use firstcome_terminal::output::{self, Format};
 
 use super::check::{Evidence, check};
 use super::document::{Document, Receipt};
+use super::outcome::{Missing, Outcome, Reported};
 use super::report::{self, Verdict};
 use super::source::Source;
 use super::{files, order};
@@ -88,10 +89,11 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     if let Some(directory) = &args.save {
         files::save_lists(directory, &documents, &lists)?;
     }
-    let outcomes = source.outcomes(&documents, &earlier_outcomes).await?;
+    let outcomes = source.outcomes(&documents).await?;
     if let Some(directory) = &args.save {
         files::save_outcomes(directory, &documents, &outcomes)?;
     }
+    require_comparable(&documents, &outcomes, &earlier_outcomes)?;
 
     let evidence = Evidence {
         receipts,
@@ -121,6 +123,24 @@ fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result
     }
     let sales: Vec<_> = sales.iter().map(ToString::to_string).collect();
     Err(ExitError::new(Exit::Usage, format!("{what} is of another sale: {}", sales.join(", "))))
+}
+
+/// Fails if an outcome that is to be compared with one in `earlier` could not be read. Reporting it as
+/// gone would accuse a shop that was only busy.
+fn require_comparable(
+    documents: &[Document],
+    outcomes: &[Reported],
+    earlier: &[Outcome],
+) -> Result<(), ExitError> {
+    for (document, outcome) in documents.iter().zip(outcomes) {
+        if let Err(Missing::Unread(why)) = outcome
+            && earlier.iter().any(|it| it.body.sale_id == document.sale.to_string())
+        {
+            let message = format!("cannot compare the outcome now, so try again later. {why}");
+            return Err(ExitError::new(Exit::Unavailable, message));
+        }
+    }
+    Ok(())
 }
 
 fn beacon_key(text: &str) -> Result<[u8; BEACON_KEY_BYTES], &'static str> {

@@ -1,5 +1,5 @@
 //! Saved draws: `draw.json`, `leaves.txt`, `outcome.json` and `places.csv` in a directory, or in a
-//! subdirectory for each variant.
+//! subdirectory for each variant. `incomplete.txt` marks a copy whose outcome could not be read.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
@@ -17,12 +17,14 @@ use tempfile::NamedTempFile;
 
 use super::document::{Document, Receipt};
 use super::leaves::{LEAVES_MAX, Reader};
-use super::outcome::{Outcome, Reported};
+use super::outcome::{Missing, Outcome, Reported};
 
 const DOCUMENT: &str = "draw.json";
 pub(super) const LEAVES: &str = "leaves.txt";
 const OUTCOME: &str = "outcome.json";
 const PLACES: &str = "places.csv";
+/// Without this marker, a copy that lacks its outcome means that the shop published none.
+const INCOMPLETE: &str = "incomplete.txt";
 const PLACES_HEAD: &str = "place,quantity,fate";
 /// A line of that file in UTF-16, with room for quotes.
 const PLACE_BYTES_MAX: usize = 80;
@@ -87,7 +89,7 @@ pub(super) fn receipt(file: &Path) -> anyhow::Result<Receipt> {
 pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported> {
     let [file, list] = [OUTCOME, PLACES].map(|name| document.with_file_name(name));
     if !file.exists() {
-        return Ok(Err(format!("There is no {OUTCOME} beside the draw.")));
+        return Ok(Err(Missing::Absent(format!("There is no {OUTCOME} beside the draw."))));
     }
     let json = json(&file)?;
     let body = OutcomeBody::deserialize(&json);
@@ -108,6 +110,11 @@ pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported>
     lines.next().filter(|(_, head)| head.contains("fate")).ok_or_else(|| wrong(1))?;
     let places = lines.map(|(row, line)| place(line).ok_or_else(|| wrong(row)));
     Ok(Ok(Outcome { json, body, places: places.collect::<anyhow::Result<_>>()? }))
+}
+
+/// Returns whether the copy with the file `document` was saved before its outcome could be read.
+pub(super) fn is_incomplete(document: &Path) -> bool {
+    document.with_file_name(INCOMPLETE).exists() && !document.with_file_name(OUTCOME).exists()
 }
 
 /// Reads up to `leaves_max` leaf hashes from a file. ASCII is streamed, and other encodings are
@@ -149,7 +156,8 @@ pub(super) fn is_evidence(file: &Path) -> bool {
 }
 
 /// Saves the draw documents under `directory`. Fails if a different document is already saved
-/// there, because that may be the only proof of a change.
+/// there, because that may be the only proof of a change. A new copy of a finished draw is marked as
+/// incomplete until [`save_outcomes`] has the shop's answer.
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
     let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
     for (file, document) in files.iter().zip(documents) {
@@ -169,6 +177,11 @@ pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow
         }
     }
     for (file, document) in files.iter().zip(documents).filter(|(file, _)| !file.exists()) {
+        if document.randomness.is_some() {
+            write_whole(&file.with_file_name(INCOMPLETE), |out| {
+                writeln!(out, "The outcome of this draw has not been read. Save it again.")
+            })?;
+        }
         write_whole(file, |out| writeln!(out, "{:#}", document.json))?;
     }
     Ok(())
@@ -190,33 +203,45 @@ pub(super) fn save_lists(
     Ok(())
 }
 
-/// Saves each draw's outcome and places under `directory`. Outcomes change over time, so a
-/// different earlier one is kept under a numbered name.
+/// Saves each draw's outcome and places under `directory`. A copy stays incomplete if its outcome could
+/// not be read.
 pub(super) fn save_outcomes(
     directory: &Path,
     documents: &[Document],
     outcomes: &[Reported],
 ) -> anyhow::Result<()> {
     for (folder, outcome) in folders(directory, documents).zip(outcomes) {
-        let Ok(Outcome { json: new, places, .. }) = outcome else { continue };
-        let file = folder.join(OUTCOME);
-        if file.exists() && json(&file).ok().as_ref() != Some(new) {
-            let old = |number: u32, name: &str| folder.join(format!("{number}-{name}"));
-            let number = (1..u32::MAX).find(|it| !old(*it, OUTCOME).exists()).unwrap_or(0);
-            for name in [OUTCOME, PLACES].into_iter().filter(|it| folder.join(it).exists()) {
-                fs::rename(folder.join(name), old(number, name))
-                    .with_context(|| format!("cannot write {}", old(number, name).display()))?;
-            }
+        match outcome {
+            Ok(outcome) => save_outcome(&folder, outcome)?,
+            Err(Missing::Absent(_)) => {}
+            Err(Missing::Unread(_)) => continue,
         }
-        write_whole(&folder.join(PLACES), |out| {
-            writeln!(out, "{PLACES_HEAD}")?;
-            places
-                .iter()
-                .try_for_each(|it| writeln!(out, "{},{},{}", it.place, it.quantity, it.fate))
-        })?;
-        write_whole(&file, |out| writeln!(out, "{new:#}"))?;
+        let marker = folder.join(INCOMPLETE);
+        if marker.exists() {
+            fs::remove_file(&marker)
+                .with_context(|| format!("cannot remove {}", marker.display()))?;
+        }
     }
     Ok(())
+}
+
+/// Saves an outcome and its places in `folder`. Outcomes change over time, so a different earlier one
+/// is kept under a numbered name.
+fn save_outcome(folder: &Path, Outcome { json: new, places, .. }: &Outcome) -> anyhow::Result<()> {
+    let file = folder.join(OUTCOME);
+    if file.exists() && json(&file).ok().as_ref() != Some(new) {
+        let old = |number: u32, name: &str| folder.join(format!("{number}-{name}"));
+        let number = (1..u32::MAX).find(|it| !old(*it, OUTCOME).exists()).unwrap_or(0);
+        for name in [OUTCOME, PLACES].into_iter().filter(|it| folder.join(it).exists()) {
+            fs::rename(folder.join(name), old(number, name))
+                .with_context(|| format!("cannot write {}", old(number, name).display()))?;
+        }
+    }
+    write_whole(&folder.join(PLACES), |out| {
+        writeln!(out, "{PLACES_HEAD}")?;
+        places.iter().try_for_each(|it| writeln!(out, "{},{},{}", it.place, it.quantity, it.fate))
+    })?;
+    write_whole(&file, |out| writeln!(out, "{new:#}"))
 }
 
 fn folders(directory: &Path, documents: &[Document]) -> impl Iterator<Item = PathBuf> {

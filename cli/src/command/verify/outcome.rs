@@ -1,5 +1,7 @@
 //! The outcome of a draw: its checks, and what it says in plain words.
 
+use std::fmt;
+
 use firstcome_api_types::outcome::{
     DrawActBody, DrawChangeBody, OutcomeBody, PlaceBody, canonical,
 };
@@ -23,8 +25,23 @@ pub(super) struct Outcome {
     pub(super) places: Vec<PlaceBody>,
 }
 
-/// An outcome, or a sentence on why there is none.
-pub(super) type Reported = Result<Outcome, String>;
+/// An outcome, or why there is none.
+pub(super) type Reported = Result<Outcome, Missing>;
+
+/// Why a draw has no outcome to check. Each variant has a sentence for the user.
+pub(super) enum Missing {
+    /// The shop has published none.
+    Absent(String),
+    /// The shop may have one, but it could not be read. That is no evidence against the shop.
+    Unread(String),
+}
+
+impl fmt::Display for Missing {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Absent(why) | Self::Unread(why)) = self;
+        formatter.write_str(why)
+    }
+}
 
 impl Outcome {
     /// Verifies the outcome's signature, list of places and totals. Returns each check's name and

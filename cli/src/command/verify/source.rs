@@ -17,7 +17,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use super::document::Document;
 use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
-use super::outcome::{Outcome, Reported};
+use super::outcome::{Missing, Outcome, Reported};
 
 /// A cache or a follower may still have a list from before the freeze. These are the waits after a
 /// short one, before it counts against the shop.
@@ -84,34 +84,28 @@ impl Source {
         Ok(lists)
     }
 
-    /// Loads the published outcome of each draw, or the reason why it is unavailable. Fails if the
-    /// shop does not deliver an outcome that is to be compared with one in `earlier`: reporting it
-    /// as gone would accuse a shop that is only busy.
-    pub(super) async fn outcomes(
-        &self,
-        documents: &[Document],
-        earlier: &[Outcome],
-    ) -> anyhow::Result<Vec<Reported>> {
+    /// Loads the published outcome of each draw, or the reason why it is unavailable.
+    pub(super) async fn outcomes(&self, documents: &[Document]) -> anyhow::Result<Vec<Reported>> {
+        let unread = |why: &str| Err(Missing::Unread(format!("The outcome cannot be read: {why}")));
         let mut outcomes = Vec::new();
         for (at, document) in documents.iter().enumerate() {
-            let is_compared = earlier.iter().any(|it| it.body.sale_id == document.sale.to_string());
             outcomes.push(match self {
-                _ if document.randomness.is_none() => Err("It is not drawn.".into()),
-                Self::Shop(client, _) => match fetch_outcome(client, document).await {
-                    Ok(reported) => reported,
-                    Err(why) if is_compared => {
-                        let message = format!(
-                            "cannot compare the outcome now, so try again later: {why:.300}"
-                        );
-                        return Err(ExitError::new(Exit::Unavailable, message).into());
-                    }
-                    Err(why) => Err(format!("The outcome cannot be read: {why:.300}")),
-                },
+                _ if document.randomness.is_none() => absent("It is not drawn."),
+                Self::Shop(client, _) => fetch_outcome(client, document)
+                    .await
+                    .unwrap_or_else(|why| unread(&format!("{why:.300}"))),
+                Self::Files(pairs) if files::is_incomplete(&pairs[at].0) => {
+                    unread("this copy is incomplete. Save it again from the shop.")
+                }
                 Self::Files(pairs) => files::outcome(&pairs[at].0, document.entries)?,
             });
         }
         Ok(outcomes)
     }
+}
+
+fn absent(why: &str) -> Reported {
+    Err(Missing::Absent(why.to_owned()))
 }
 
 /// Parses a sale's URL or id into the shop's base URL (`None` for a bare id) and the sale id.
@@ -199,11 +193,11 @@ async fn fetch_outcome(client: &Client, draw: &Document) -> anyhow::Result<Repor
         if response.status == http::StatusCode::NOT_FOUND
             || response.has_code(Code::FeatureUnavailable)
         {
-            return Ok(Err("The shop has published no outcome for this draw.".into()));
+            return Ok(absent("The shop has published no outcome for this draw."));
         }
         if response.has_code(Code::NotDisclosed) {
-            return Ok(Err(
-                "The shop hides its stock, and so the outcome, until the sale closes.".into()
+            return Ok(absent(
+                "The shop hides its stock, and so the outcome, until the sale closes.",
             ));
         }
         let body: OutcomeBody = response.parse_success()?.ok_or_else(|| response.refusal())?;
