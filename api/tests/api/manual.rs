@@ -50,8 +50,12 @@ async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
 }
 
 #[tokio::test]
-async fn the_viewer_is_also_found_with_a_trailing_slash() {
+async fn pages_are_also_found_with_a_trailing_slash() {
     let site = Site::start().await;
-    let moved = site.get("/docs/").send().await;
-    assert_eq!((moved.status, moved.header("location")), (308, Some("/docs")));
+    for (path, to) in
+        [("/docs/", "/docs"), ("/console/", "/console"), ("/login/?a=b", "/login?a=b")]
+    {
+        let moved = site.get(path).send().await;
+        assert_eq!((moved.status, moved.header("location")), (308, Some(to)));
+    }
 }

@@ -51,10 +51,10 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::State;
-use axum::response::Response;
+use axum::response::{Redirect, Response};
 use axum::routing::{any, get};
 use firstcome_http::{Accept, Host};
-use http::{HeaderValue, Method, Request, header};
+use http::{HeaderValue, Method, Request, Uri, header};
 
 pub use crate::console::console_form_fields;
 pub use crate::cookies::browser_tokens;
@@ -120,6 +120,7 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     for folder in folders {
         routes = routes
             .route(&format!("/{folder}"), any(serve))
+            .route(&format!("/{folder}/"), get(without_slash))
             .route(&format!("/{folder}/{{*rest}}"), any(serve));
     }
     if faces.store || faces.console {
@@ -133,6 +134,12 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     } else {
         merged
     }
+}
+
+/// Redirects a URL such as `/console/` to the same one without its trailing slash.
+async fn without_slash(uri: Uri) -> Redirect {
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    Redirect::permanent(&format!("{}{query}", uri.path().trim_end_matches('/')))
 }
 
 /// Responds to a URL without a route: with a page for a browser, and otherwise with the API's
