@@ -46,7 +46,7 @@ pub struct CheckoutFinding {
     /// `price_differs`.
     /// For the shop: `key_refused`, `key_read_only`, `request_blocked`, `version_too_old`, `currency_differs`, `taxes_off`,
     /// `no_payment_method`, `order_refused`, `total_differs`, `coming_soon`, `pay_page_unusable`,
-    /// `cannot_cancel`, `transfer_not_held` or `test_order_left`.
+    /// `cannot_cancel`, `transfer_not_held` or `test_order_left`. For the sale: `draft`.
     #[schema(example = "missing")]
     pub code: Cow<'static, str>,
     /// The affected SKU. Empty for a product without one, and `null` for a finding about the whole

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use firstcome_api_types::checkout_test::{CheckoutTestBody, NewCheckoutTest};
+use firstcome_api_types::checkout_test::{CheckoutFinding, CheckoutTestBody, NewCheckoutTest};
 use firstcome_api_types::op;
 use firstcome_domain::SaleId;
 use firstcome_i18n::Locale;
@@ -36,6 +36,9 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
         };
         Problem::new(code).detail(failure.detail)
     })?;
+    if sale.is_draft {
+        report.warnings.push(CheckoutFinding::of("draft", None));
+    }
     for it in report.findings.iter_mut().chain(&mut report.warnings) {
         it.detail = Locale::ENGLISH.format(&format!("word-finding-{}", it.code), None);
     }

@@ -66,6 +66,7 @@ word-finding-transfer_not_held = The other shop offers bank transfers, but their
 word-finding-test_order_left = The test order could not be removed. Delete it in the other shop.
 word-finding-cannot_cancel = The test order could not be canceled, so buyers could still pay after their deadline. Check the other shop's firewall and plugins.
 word-finding-request_blocked = A firewall in front of the other shop blocks POST requests to its API. Allow them from this shop's hosts.
+word-finding-draft = This sale or its product is a draft, so buyers cannot see it yet. Publish it before the drop.
 word-finding-price_differs = The other shop's own price with tax differs from the price of this sale. Buyers pay the price here, which includes tax, so correct it if it was imported without tax.
 word-external_transfer_seconds = Time for a bank transfer in the other shop
 word-link-hold-transfer = waiting for a bank transfer

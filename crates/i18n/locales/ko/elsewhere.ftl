@@ -66,6 +66,7 @@ word-finding-transfer_not_held = 연결한 쇼핑몰은 계좌 이체를 받지�
 word-finding-test_order_left = 시험 주문을 삭제하지 못했습니다. 연결한 쇼핑몰에서 삭제하세요.
 word-finding-cannot_cancel = 시험 주문을 취소하지 못했으므로 구매자가 기한 뒤에도 결제할 수 있습니다. 연결한 쇼핑몰의 방화벽과 플러그인을 확인하세요.
 word-finding-request_blocked = 연결한 쇼핑몰의 방화벽이 API로 가는 POST 요청을 막습니다. 이 상점의 호스트에서 오는 요청을 허용하세요.
+word-finding-draft = 이 판매 또는 상품이 초안이어서 구매자에게 아직 보이지 않습니다. 판매 시작 전에 공개해 주세요.
 word-finding-price_differs = 연결한 쇼핑몰의 세금 포함 가격이 이 판매의 가격과 다릅니다. 구매자는 세금이 포함된 이곳의 가격을 결제하므로, 세금 없이 가져온 가격이라면 바로잡으세요.
 word-external_transfer_seconds = 연결한 쇼핑몰의 계좌 이체 기한
 word-link-hold-transfer = 입금 대기 중

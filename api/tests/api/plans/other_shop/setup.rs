@@ -239,3 +239,11 @@ async fn the_shipping_fee_follows_the_reduced_rate_of_the_goods() {
     let id = pair.form_of(&ann, &ann.order(&[line_of(&book, 2)]).await).await;
     assert_eq!(pair.woo.books().orders[id - 1]["total"], "16.90");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_checkout_test_warns_about_a_draft() {
+    let pair = Pair::start().await;
+    let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5, "draft": true })).await;
+    let test = pair.shop.act(SALES, &sale, "/checkout-tests", json!({})).await.is(200);
+    assert_eq!((codes(&test["warnings"]).as_str(), &test["passed"]), ("draft", &json!(true)));
+}
