@@ -396,10 +396,21 @@ fn grows_shrinks_and_starts_again(here: &Path) {
     assert_eq!(running.0.wait().expect("it ends").code(), Some(0));
     assert!(!here.join("here/n2/starts").exists(), "Ctrl-C must not count as a crash");
 
-    let (_running, url) = start_cluster(here);
+    let (mut running, url) = start_cluster(here);
     assert_eq!(url, "http://127.0.0.1:8082", "n1 is not listed");
     let members = stdout(&ask(&url, &["members"]));
     assert!(members.contains("n2") && !members.contains("n1"), "{members}");
+
+    // The cluster is stopped while a node is being added, which then joins at the next start.
+    let mut growing = firstcome(here, &["cluster", "grow", "--dir", "here"]);
+    let mut growing = Running(growing.stderr(Stdio::null()).spawn().expect("the program starts"));
+    until("n3 has started", || here.join("here/n3.pid").exists().then_some(()));
+    running.signal("INT");
+    assert_eq!(running.0.wait().expect("it ends").code(), Some(0));
+    growing.0.wait().expect("it ends");
+    let (_running, url) = start_cluster(here);
+    let is_voter = |line: &str| line.contains("n3") && line.contains("voter");
+    until("n3 votes", || stdout(&ask(&url, &["members"])).lines().any(is_voter).then_some(()));
 }
 
 /// Story: a container whose name was not known yet when it started ended as if its settings were wrong,
