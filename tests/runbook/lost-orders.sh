@@ -7,5 +7,12 @@ start 1
 ready 1
 log_in
 
+# before: firstcome reopen
+LOST=$(staff order create --lost --sale "$SALE" --for-subject bob --key K0F3QZ --quiet)
+[[ $(staff order create --lost --sale "$SALE" --for-subject bob --key K0F3QZ --quiet) == "$LOST" ]]
+staff order transfer "$LOST" --amount 15000 --reference "Statement 3, line 4"
+if staff order create --sale "$SALE" --for-subject dan; then false; fi
+
 # afterwards
+prints '"status": ?"paid"' staff order show "$LOST" --staff --json
 buy cat

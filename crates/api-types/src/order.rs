@@ -491,6 +491,11 @@ pub struct NewOrderFor {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
     pub access_code: Option<String>,
+    /// For admins, from feature level 6: enters an order again that a restore has lost. The shop may be
+    /// closed and the sale paused or over, no access code is needed, the order goes before the waitlist,
+    /// and its buyer gets no mail about it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lost: bool,
 }
 
 /// How the order was paid.

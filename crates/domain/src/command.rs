@@ -47,10 +47,10 @@ pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
     CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderCancelWithRestock,
     OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderDeliverAt, OrderExchange,
-    OrderRedirect, OrderRefund, OrderReinstate, OrderReturn, OrderReturnLines, OrderShip,
-    OrderUnpack, OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine, RequestedLine,
-    ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, WithdrawalByCode,
-    WithdrawalDecide, WithdrawalRecord,
+    OrderRedirect, OrderReenter, OrderRefund, OrderReinstate, OrderReturn, OrderReturnLines,
+    OrderShip, OrderUnpack, OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine,
+    RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo,
+    WithdrawalByCode, WithdrawalDecide, WithdrawalRecord,
 };
 pub use crate::order::reservation::{
     OrderCommit, OrderReserve, Reserve, ReserveExtra, WaitlistReserve, WishlistReserve,
@@ -432,6 +432,7 @@ macro_rules! list_commands {
     280 OrderDeliverAt,
     281 OrderRedirect,
     282 LinkAttemptReport,
+    283 OrderReenter,
     $($more)*
     } };
 }

@@ -310,6 +310,7 @@ pub fn adds_rows(view: &dyn RowSource, command: &Command, now: Millis) -> bool {
             | Action::OrderReserve(_)
             | Action::WishlistReserve(_)
             | Action::WaitlistReserve(_)
+            | Action::OrderReenter(_)
             | Action::OrderReinstate(_)
             | Action::WishlistOrder(_)
             | Action::WishlistSet(_)

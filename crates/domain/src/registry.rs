@@ -27,7 +27,7 @@ use crate::effect::row::{BuyerMails, BuyerMailsByEnd, MailedOrder, MailsByOrder}
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::issued::{IssuedCodes, IssuedCodesByEnd, IssuedCodesByMail};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
-use crate::extension::row::Extension;
+use crate::extension::row::{Extension, ExtensionWalk};
 use crate::image::row::{Image, ImageChunk, ImageUpload, ImagesByTicket, ProductsByImage};
 use crate::image::row::{ImagesBySmall, SmallImage};
 use crate::image::sizes::ImageSizes;
@@ -315,6 +315,7 @@ rows! {
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
     ReservingEntry, RestorePoint, StaleData, KeyCopy, MailedOrder, ShortHoldEntry, FormerPromises,
+    ExtensionWalk,
     #[cfg(feature = "next")]
     OrderNote
 }
@@ -352,7 +353,7 @@ macro_rules! timers {
 /// Bytes of the ids in [`Due`].
 const DUE_ID_BYTES: usize = 16;
 
-timers! { Product, Sale, Order, Reminder }
+timers! { Product, Sale, Order, Reminder, ExtensionWalk }
 
 /// Returns all index entries derived from a row, including the one for its timer.
 pub fn index_rows<R: Row>(row: &R) -> Vec<IndexRow> {

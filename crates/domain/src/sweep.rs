@@ -98,6 +98,7 @@ fn when_due(draft: &mut Draft<'_>, row: DueRow) {
         DueRow::Sale(id) => sale::rules::when_due(draft, id),
         DueRow::Order(id) => order::timer::when_due(draft, id),
         DueRow::Reminder(id) => payment::transfer::remind(draft, id),
+        DueRow::ExtensionWalk(id) => extension::walk::when_due(draft, id),
     }
 }
 

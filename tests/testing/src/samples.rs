@@ -25,7 +25,7 @@ use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::email_code::issued::{IssuedCode, IssuedCodes};
 use firstcome_domain::email_code::row::Sends;
 use firstcome_domain::event::EventPosition;
-use firstcome_domain::extension::ExtensionLength;
+use firstcome_domain::extension::{ExtensionLength, ExtensionWalk};
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, ProductId, RefundId,
     SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
@@ -1329,6 +1329,12 @@ pub fn level_6_rows() -> (RestorePoint, StaleData, KeyCopy) {
     (point, StaleData { reason: "behind".into(), since, shared_until }, KeyCopy { version: 376 })
 }
 
+/// Returns a sample of the row that tracks the extension of a sale.
+pub fn extension_walk() -> ExtensionWalk {
+    let stamp = Stamp { revision: Revision::new(410), now: Millis::new(411) };
+    ExtensionWalk { sale: SALE, stamp, variants_done: 412, next: (Revision::new(413), ORDER) }
+}
+
 /// Returns samples of the commands, and of the values in commands, that feature level 6 added.
 pub fn level_6_actions() -> Vec<Action> {
     let (point, StaleData { reason, shared_until, .. }, KeyCopy { version }) = level_6_rows();
@@ -1349,7 +1355,15 @@ pub fn level_6_actions() -> Vec<Action> {
     .chain(packing_actions())
     .chain(grace_actions())
     .chain(next_drop_actions())
+    .chain([lost_order()])
     .collect()
+}
+
+fn lost_order() -> Action {
+    let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
+    let (address, pass) = (Some(ShipTo::Later), Pass::default());
+    let order = OrderCreate { id: ORDER, lines, address, expected_total: None, pass };
+    Action::OrderReenter(OrderReenter(OrderCreateFor { customer: UserId::new(414), order }))
 }
 
 /// Returns samples of what feature level 6 added to the commands about orders.

@@ -8,8 +8,8 @@ use firstcome_api_types::order::{
 };
 use firstcome_domain::command::{
     OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderDeliverAt,
-    OrderExchange, OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine,
-    ReturnReceive, ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
+    OrderExchange, OrderReenter, OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle,
+    ReceivedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
 };
 use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
@@ -44,7 +44,7 @@ routes! {
 
     with { tag: "staff: orders", permission: OrdersCreate, budget: Admin, ..PLACE_ORDER }
 
-    /// Places an order for a customer, by the same rules as their own.
+    /// Places an order for a customer, by the same rules as their own unless it is `lost`.
     create_order_for => create;
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
@@ -159,6 +159,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             address_later,
             expected_total,
             access_code,
+            lost,
             ..
         } = body;
         let order = NewOrder {
@@ -173,7 +174,12 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         };
         let customer_id = customer.id;
         let order = order_command(order, &call, customer)?;
-        Ok(Action::OrderCreateFor(OrderCreateFor { customer: customer_id, order }))
+        let create = OrderCreateFor { customer: customer_id, order };
+        Ok(if lost {
+            Action::OrderReenter(OrderReenter(create))
+        } else {
+            Action::OrderCreateFor(create)
+        })
     };
     answer(&call, &call.propose_sealed(make).await?, "/v1/admin/orders")
 }

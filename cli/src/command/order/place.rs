@@ -13,6 +13,7 @@ use crate::command::argument::with_raw;
 use crate::command::price::Price;
 
 #[derive(clap::Args)]
+#[command(group(clap::ArgGroup::new("buyer").args(["customer", "for_subject"])))]
 pub(super) struct Args {
     /// Sale to buy from (sal_...); in a sale over variants, that of the variant.
     #[arg(long, required_unless_present = "product", conflicts_with = "product")]
@@ -50,6 +51,9 @@ pub(super) struct Args {
     /// Whose subject --for-subject is, if several issuers are configured.
     #[arg(long, requires = "for_subject")]
     issuer: Option<String>,
+    /// Admins: enter an order again that a restore has lost, also while the shop is closed.
+    #[arg(long, requires = "buyer")]
+    lost: bool,
 }
 
 /// Where a new order goes.
@@ -108,6 +112,7 @@ impl Args {
             expected_total,
             address_later,
             access_code: self.access_code,
+            lost: self.lost,
         };
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::kernel::id::SaleId;
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::id::{OrderId, SaleId};
+use crate::kernel::row::{LiveRows, Row, TableId};
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
 use crate::order::row::{Order, Status};
@@ -66,5 +66,36 @@ impl Row for Extension {
 
     fn key(&self) -> Revision {
         self.stamp.revision
+    }
+}
+
+/// How far the latest extension of a sale has been applied to its unpaid orders. The row exists only
+/// while some of them are left. From level 6 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ExtensionWalk {
+    /// The sale that was extended.
+    pub sale: SaleId,
+    /// The log entry that granted the extension. Orders that were placed later are not visited.
+    pub stamp: Stamp,
+    /// How many of the sale's variants are finished.
+    pub variants_done: u32,
+    /// The ticket and the id of the next order to visit.
+    pub next: (Revision, OrderId),
+}
+
+impl Versioned for ExtensionWalk {}
+
+impl Row for ExtensionWalk {
+    const TABLE: TableId = TableId(151);
+    const NAME: &'static str = "extension_walks";
+    const LIVE: LiveRows = LiveRows::All;
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+
+    fn due_at(&self) -> Option<Millis> {
+        Some(self.stamp.now)
     }
 }

@@ -1,31 +1,26 @@
 //! Extending payment deadlines.
 
 use super::command::{ExtensionTarget, OrderExtend, OutageEnd};
-use super::lazy::{self, catch_up};
 use super::row::{Extension, ExtensionLength};
+use super::{lazy, walk};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::{OrderId, SaleId};
-use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
 use crate::kernel::version::Level;
 use crate::order::lifecycle::{done, load};
-use crate::order::row::{LiveOrdersByPool, Status};
+use crate::order::row::Status;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::restore::timers_are_stopped;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
-use crate::stock::row::PoolId;
 use crate::view::View as _;
 
-/// How many orders of a sale are extended at once. The others are extended when they are next
-/// accessed.
-const AT_ONCE_MAX: usize = 256;
 /// How many extensions are scanned to find the last outage.
 const LATELY_MAX: usize = 1_000;
 
@@ -99,7 +94,7 @@ fn extend_order(
 }
 
 /// Extends the payment deadlines of a sale's unpaid orders, unless they are already later. A first
-/// batch of orders is updated now, and the rest lazily. Refuses if `more` is out of range.
+/// batch of orders is updated now, and the rest later. Refuses if `more` is out of range.
 fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Result<Done, Refusal> {
     let (now, latest) = (draft.now(), draft.now().plus(longest_ms(draft)));
     let fits = match more {
@@ -107,19 +102,10 @@ fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Resu
         ExtensionLength::Add(ms) => (1..=longest_ms(draft)).contains(&ms),
     };
     field::require(fits, pointer(more), "out_of_range")?;
-    let sale = draft.get::<Sale>(id).ok_or(Refusal::NotFound(Kind::Sale))?;
+    draft.get::<Sale>(id).ok_or(Refusal::NotFound(Kind::Sale))?;
     let stamp = draft.stamp();
     draft.put(Extension { stamp, sale: Some(id), since: now, more, latest });
-    let mut unpaid = Vec::new();
-    for pool in sale.extra.variants.iter().chain([&id]).map(|id| PoolId::Sale(*id)) {
-        let first = (pool, Status::PaymentPending, REVISIONS.0, OrderId::new(0));
-        let last = (pool, Status::PaymentPending, REVISIONS.1, OrderId::new(u128::MAX));
-        let room = AT_ONCE_MAX.saturating_sub(unpaid.len());
-        unpaid.extend(draft.base().scan::<LiveOrdersByPool>(first, last, room));
-    }
-    for (.., order) in unpaid {
-        catch_up(draft, order);
-    }
+    walk::start(draft, id);
     Ok(Done::SaleExtended { sale: id, more })
 }
 

@@ -222,6 +222,8 @@ features! {
     LineNews,
     /// The profile says where to pick up items that are not shipped.
     PickUp,
+    /// After a sale is extended, all of its unpaid orders are updated, not only the first ones.
+    ExtensionWalks,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

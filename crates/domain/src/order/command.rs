@@ -78,6 +78,10 @@ pub struct OrderCreateFor {
     pub order: OrderCreate,
 }
 
+/// `POST /v1/admin/orders` with `lost`: an admin enters an order again that a restore has lost.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderReenter(pub OrderCreateFor);
+
 /// `POST /v1/orders/{id}/cancellations`, `POST /v1/admin/orders/{id}/cancellations`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderCancel {
@@ -353,6 +357,7 @@ pub struct OrderExchange {
 impl Versioned for CancellationAsk {}
 impl Versioned for CancellationReject {}
 impl Versioned for OrderDeliverAt {}
+impl Versioned for OrderReenter {}
 impl Versioned for OrderRedirect {}
 impl Versioned for OrderUnpack {}
 impl Versioned for OrdersPack {}

@@ -99,11 +99,11 @@ pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -
 }
 
 /// One requested pool, with the rows that its checks need.
-struct ResolvedLine {
-    pool: PoolId,
-    quantity: u32,
-    product: Arc<Product>,
-    sale: Option<Arc<Sale>>,
+pub(super) struct ResolvedLine {
+    pub(super) pool: PoolId,
+    pub(super) quantity: u32,
+    pub(super) product: Arc<Product>,
+    pub(super) sale: Option<Arc<Sale>>,
 }
 
 impl ResolvedLine {
@@ -131,6 +131,21 @@ pub(crate) fn create_at(
     let (wanted, address) = resolve_lines(draft, customer, command)?;
     announce(draft, command);
     let terms = check(draft, customer, command, &wanted, address.as_ref(), source)?;
+    let mut placement = prepare(draft, customer, command, &wanted, address, terms)?;
+    placement.lines.iter_mut().for_each(|line| line.extra.draw_place = draw_place);
+    Ok(Done::Order(place(draft, Placement { source, start, ..placement })))
+}
+
+/// Builds the placement of a binding order that has passed all other checks, and stores the buyer's
+/// identity claim. Refuses if the order's id is in use.
+pub(super) fn prepare(
+    draft: &mut Draft<'_>,
+    customer: UserId,
+    command: &OrderCreate,
+    wanted: &[ResolvedLine],
+    address: Option<Destination>,
+    terms: Terms,
+) -> Result<Placement, Refusal> {
     if draft.get::<Order>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
@@ -143,7 +158,7 @@ pub(crate) fn create_at(
         unit_price: line.unit_price(),
         quantity: line.quantity,
         extra: if has_terms {
-            LineExtra { draw_place, ..terms_of(draft, &line.product, line.sale.as_deref()) }
+            terms_of(draft, &line.product, line.sale.as_deref())
         } else {
             LineExtra::default()
         },
@@ -156,18 +171,8 @@ pub(crate) fn create_at(
     let parcel = address.as_ref().filter(|_| lines.iter().any(|line| !line.extra.no_shipping));
     let tax_country = tax_country(draft, parcel);
     let address = address.map(|address| address.sealed);
-    let placement = Placement {
-        id,
-        customer,
-        lines,
-        terms,
-        address,
-        tax_country,
-        source,
-        reinstates: None,
-        start,
-    };
-    Ok(Done::Order(place(draft, placement)))
+    let (source, reinstates, start) = (Source::Direct, None, Start::Binding);
+    Ok(Placement { id, customer, lines, terms, address, tax_country, source, reinstates, start })
 }
 
 /// Returns the product's current details that a new order line keeps a copy of, such as the SKU,
@@ -241,7 +246,7 @@ pub(crate) fn target(
 
 /// Validates the fields, the targets and the address, then sums the lines per pool. Returns the
 /// lines and the address to store.
-fn resolve_lines(
+pub(super) fn resolve_lines(
     draft: &mut Draft<'_>,
     customer: UserId,
     command: &OrderCreate,
@@ -284,16 +289,7 @@ fn check(
     require_open(draft, &offers)?;
     offers.clone().try_for_each(|(product, sale)| require_sale(product, sale))?;
     let settings = draft.settings();
-    let mut terms = price(wanted, settings.pay_within_ms)?;
-    if let Some(address) = address.filter(|_| wanted.iter().any(|it| !it.product.no_shipping)) {
-        terms.shipping =
-            address.fee(draft, Money { amount: terms.total, currency: terms.currency })?;
-        terms.total = terms.shipping.added_to(terms.total)?;
-    }
-    let total = Money { amount: terms.total, currency: terms.currency };
-    if command.expected_total.is_some_and(|seen| seen != total) {
-        return Err(Refusal::PriceChanged { total });
-    }
+    let mut terms = price_with_shipping(draft, command, wanted, address)?;
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
     let buyer = Buyer { id: customer, claim: command.pass.claim };
     let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
@@ -341,7 +337,8 @@ fn check(
 }
 
 /// Refuses if any product is discontinued, any sale is paused, not yet open or over, or the shop is
-/// closed, checked in that order. Every path to an order or a waitlist entry goes through here.
+/// closed, checked in that order. Every path to a waitlist entry or an order goes through here, except
+/// that of a lost order.
 pub(crate) fn require_open<'a>(
     draft: &mut Draft<'_>,
     offers: &(impl Iterator<Item = (&'a Product, Option<&'a Sale>)> + Clone),
@@ -365,6 +362,27 @@ pub(crate) fn require_open<'a>(
 /// Refuses with `sale_only` if there is no sale and the product is sold only in sales.
 pub(crate) const fn require_sale(product: &Product, sale: Option<&Sale>) -> Result<(), Refusal> {
     if product.extra.is_sale_only && sale.is_none() { Err(Refusal::SaleOnly) } else { Ok(()) }
+}
+
+/// Computes an order's total and its time to pay. Refuses if the address is not served, or the buyer
+/// expects another total.
+pub(super) fn price_with_shipping(
+    draft: &mut Draft<'_>,
+    command: &OrderCreate,
+    wanted: &[ResolvedLine],
+    address: Option<&Destination>,
+) -> Result<Terms, Refusal> {
+    let mut terms = price(wanted, draft.settings().pay_within_ms)?;
+    if let Some(address) = address.filter(|_| wanted.iter().any(|it| !it.product.no_shipping)) {
+        terms.shipping =
+            address.fee(draft, Money { amount: terms.total, currency: terms.currency })?;
+        terms.total = terms.shipping.added_to(terms.total)?;
+    }
+    let total = Money { amount: terms.total, currency: terms.currency };
+    if command.expected_total.is_some_and(|seen| seen != total) {
+        return Err(Refusal::PriceChanged { total });
+    }
+    Ok(terms)
 }
 
 /// Computes the total of the lines without shipping, and the shortest of their times to pay.

@@ -319,7 +319,7 @@ impl Tried {
 }
 
 /// These are tried in `draw_reports` and `draw_report_histories`, which check what the report shows.
-const ELSEWHERE: &str = "OrderCreateFor OrderExchange PaymentResolve";
+const ELSEWHERE: &str = "OrderCreateFor OrderReenter OrderExchange PaymentResolve";
 
 #[test]
 fn every_command_of_staff_is_classified() {

@@ -9,9 +9,10 @@ use firstcome_domain::draw::Draw;
 use firstcome_domain::draw::report::act::DrawActs;
 use firstcome_domain::draw::report::{DrawPlace, DrawReport, PlaceStatus};
 use firstcome_domain::order::{EndReason, Order, Status};
+use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::{EntryEnd, EntryStatus, WaitlistEntry};
-use firstcome_domain::{Actor, OrderId, SaleId, UserId, View as _};
+use firstcome_domain::{Actor, Millis, OrderId, SaleId, UserId, View as _};
 use firstcome_testing::memory::{Lookups as _, Memory};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
@@ -34,6 +35,7 @@ enum Act {
     Erase,
     Unblock,
     OrderFor,
+    LostOrder,
 }
 
 type Step = (i64, u8, usize, u32, Act);
@@ -81,6 +83,7 @@ fn steps(
         (staff, Erase),
         (3 * staff, Unblock),
         (6 * staff * open, OrderFor),
+        (4 * staff * open, LostOrder),
     ];
     let all: Vec<_> = weights.into_iter().flat_map(|(times, it)| vec![it; times]).collect();
     let wait_ms = prop_oneof![12 => Just(0), 2 => Just(MINUTE / 2), 1 => Just(MINUTE)];
@@ -137,6 +140,11 @@ fn command(
         Act::Erase => (ADMIN, erase(person)),
         Act::Unblock => (ADMIN, block(memory, person, false)),
         Act::OrderFor => (STAFF, order_for(person, fresh, &[(PoolId::Sale(sale), quantity)])),
+        Act::LostOrder if memory.get::<RestorePoint>(()).is_none() => {
+            let point = RestorePoint { lost_until: Millis::new(-1), ..RestorePoint::default() };
+            (Actor::Node, Action::RestorePointSet(RestorePointSet(point)))
+        }
+        Act::LostOrder => (ADMIN, lost_order(person, fresh, &[(PoolId::Sale(sale), quantity)])),
     })
 }
 
@@ -226,8 +234,10 @@ impl Witness {
                 };
             let is_new =
                 |order: &&Order| order.customer == customer && before.order(order.id).is_none();
-            let is_for_them =
-                matches!(action, Action::OrderCreateFor(_) | Action::OrderReinstate(_));
+            let is_for_them = matches!(
+                action,
+                Action::OrderCreateFor(_) | Action::OrderReenter(_) | Action::OrderReinstate(_)
+            );
             it.is_blocked_by_staff |=
                 is_for_them && it.entry.is_waiting() && now.orders().any(|it| is_new(&it));
             let next =

@@ -1,10 +1,17 @@
 //! More time to pay: by staff, and after an outage.
 
+use std::collections::BTreeSet;
+
 use firstcome_domain::command::*;
-use firstcome_domain::extension::{Extension, ExtensionLength, lazy};
+use firstcome_domain::effect::row::Effect;
+use firstcome_domain::extension::{Extension, ExtensionLength, ExtensionWalk, lazy};
 use firstcome_domain::order::Status;
 use firstcome_domain::outcome::Done;
-use firstcome_domain::{Actor, Millis, Refusal};
+use firstcome_domain::restore::next_timer;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::user::{Account, User};
+use firstcome_domain::value::EmailIndex;
+use firstcome_domain::{Actor, Millis, ProductId, Refusal, UserId};
 
 use crate::shop::*;
 
@@ -71,7 +78,7 @@ fn more_holds_of_a_sale_than_one_entry_writes_all_get_their_time() {
     let lazy = ExtensionLength::Add(10 * MINUTE);
     let step = shop.ask(STAFF, extend(ExtensionTarget::Sale(SALE), lazy));
     assert_eq!(facts(&step).len(), 256);
-    // The last ones get it when somebody looks, or when they would have expired.
+    // The last ones have the new deadline before their rows are updated.
     for id in [1, 256, 257, 290] {
         assert_eq!(pay_by(&shop, id), PAY_WITHIN + 10 * MINUTE, "{id}");
     }
@@ -86,6 +93,42 @@ fn more_holds_of_a_sale_than_one_entry_writes_all_get_their_time() {
     assert_eq!(shop.units(S), [290, 0, 0]);
     shop.tick();
     assert_eq!(shop.memory.all::<Extension>().count(), 0, "nobody needs it any more");
+}
+
+/// Regression test: only the first 256 buyers were told, and the others when their old deadline came.
+#[test]
+fn every_buyer_is_told_once_and_at_once_that_a_sale_was_extended() {
+    for (level, told) in [(Level::FIFTH, 256), (Level::SIXTH, 320)] {
+        let mut shop = Shop::at(level);
+        shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
+        for size in [41, 42] {
+            shop.done(STAFF, variant_of(size, 200));
+        }
+        let variants = [41, 42].map(|size| (ProductId::new(size), 200)).to_vec();
+        shop.done(STAFF, Action::SaleCreate(SaleCreate { variants, ..sale_of(SALE, 0) }));
+        let sizes = shop.sale().extra.variants;
+        for id in 1..=320 {
+            let account = Some(Account { email_index: index_of(id), ..account(1) });
+            shop.memory.put(User { account, ..User::unknown(UserId::new(id)) });
+            shop.order(id, PoolId::Sale(sizes[usize::from(id % 2 == 0)]), 1);
+        }
+        shop.now = MINUTE;
+        let longer = extend(ExtensionTarget::Sale(SALE), ExtensionLength::Add(DAY));
+        let mut events = facts(&shop.ask(STAFF, longer));
+        while next_timer(&shop.memory).is_some_and(|at| at.get() <= shop.now) {
+            events.extend(facts(&shop.ask(Actor::Node, Action::Tick(Tick))));
+        }
+        assert_eq!(events, vec!["order.extended"; told]);
+        let mailed: Vec<_> = shop.memory.all::<Effect>().filter_map(Effect::order).collect();
+        assert_eq!((mailed.len(), BTreeSet::from_iter(&mailed).len()), (told, told));
+        assert_eq!(shop.memory.all::<ExtensionWalk>().count(), 0);
+    }
+}
+
+fn index_of(id: u128) -> EmailIndex {
+    let mut index = [0; 32];
+    index[..16].copy_from_slice(&id.to_be_bytes());
+    EmailIndex(index)
 }
 
 #[test]

@@ -24,6 +24,7 @@ mod invariants;
 mod kept_places;
 mod keyring;
 mod link_waits;
+mod lost_orders;
 mod mail_cap;
 mod mailings;
 mod mixed;

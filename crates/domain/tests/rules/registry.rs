@@ -253,6 +253,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(mailed);
     memory.put(entry);
     memory.put(promises);
+    memory.put(firstcome_testing::samples::extension_walk());
 }
 
 /// Every row of one table.

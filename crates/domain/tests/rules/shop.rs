@@ -87,6 +87,12 @@ pub(crate) fn order_for(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Ac
     Action::OrderCreateFor(OrderCreateFor { customer: UserId::new(customer), order })
 }
 
+/// The same order as one that a restore has lost.
+pub(crate) fn lost_order(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Action {
+    let Action::OrderCreateFor(order) = order_for(customer, id, lines) else { panic!("an order") };
+    Action::OrderReenter(OrderReenter(order))
+}
+
 pub(crate) const fn wish(target: PoolId, quantity: u32) -> Action {
     Action::WishlistSet(WishlistSet { target, quantity })
 }

@@ -33,6 +33,7 @@ word-done-OrderAddressSet = Changed the address of an order
 word-done-OrderCancel = Canceled an order
 word-done-OrderCancelWithRestock = Canceled an order, and chose to restock or scrap
 word-done-OrderCreateFor = Placed an order for a customer
+word-done-OrderReenter = Entered a lost order again
 word-done-OrderDeliver = Marked an order as delivered
 word-done-OrderExchange = Exchanged units of an order
 word-done-OrderExtend = Gave more time to pay

@@ -91,3 +91,5 @@ detail-only_with_accept = must be sent only with accept
 detail-would_end_places = would end the places of people who wait for a product in another currency than the shipping fees; close its sale first
 detail-no_such_transfer = must be the number of one of the order's transfers
 detail-before_the_order = must not be earlier than the order
+detail-never_restored = works only in a shop that was restored or recovered; leave it out to place an ordinary order
+detail-not_drawn = cannot take units from a draw that is still to come; let it be drawn, or close the sale first

@@ -33,6 +33,7 @@ word-done-OrderAddressSet = 주문 배송지 변경
 word-done-OrderCancel = 주문 취소
 word-done-OrderCancelWithRestock = 주문 취소 후 재입고 또는 폐기 선택
 word-done-OrderCreateFor = 고객 대신 주문
+word-done-OrderReenter = 유실된 주문 다시 입력
 word-done-OrderDeliver = 배송 완료 처리
 word-done-OrderExchange = 주문 상품 교환
 word-done-OrderExtend = 결제 기한 연장

@@ -91,3 +91,5 @@ detail-only_with_accept = accept와 함께만 보낼 수 있습니다
 detail-would_end_places = 배송비와 통화가 다른 상품을 기다리는 고객의 대기가 종료됩니다. 먼저 해당 판매를 종료해 주세요
 detail-no_such_transfer = 이 주문의 입금 기록 번호여야 합니다
 detail-before_the_order = 주문 접수 이후여야 합니다
+detail-never_restored = 복원하거나 복구한 상점에서만 사용할 수 있습니다. 일반 주문이라면 빼고 보내 주세요
+detail-not_drawn = 아직 추첨하지 않은 판매의 수량은 가져올 수 없습니다. 추첨을 진행하거나 판매를 먼저 종료해 주세요

@@ -47,7 +47,11 @@ impl History {
                 let order =
                     OrderCreate { id, lines: lines.collect(), address, expected_total: None, pass };
                 if kind == 4 {
-                    return (ADMIN, Action::OrderCreateFor(OrderCreateFor { customer, order }));
+                    let create = OrderCreateFor { customer, order };
+                    if reserves && self.memory.level().has(Feature::Reopening) {
+                        return (ADMIN, Action::OrderReenter(OrderReenter(create)));
+                    }
+                    return (ADMIN, Action::OrderCreateFor(create));
                 }
                 if reserves {
                     Action::OrderReserve(Reserve::new(order, is_short_hold))

@@ -26,6 +26,7 @@ pub const fn is_issued(action: &Action) -> bool {
         | Action::UserManage(_)
         | Action::UserErase(_)
         | Action::OrderCreateFor(_)
+        | Action::OrderReenter(_)
         | Action::PaymentSelect(_)
         | Action::PaymentBegin(_)
         | Action::PaymentLook(_)

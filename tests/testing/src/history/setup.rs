@@ -6,13 +6,14 @@ use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::label::LabelScope;
 use firstcome_domain::product::{Product, ProductExtra};
+use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::settings::row::{Settings, SettingsExtra};
 use firstcome_domain::shop::{Pages, Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::{Account, User};
 use firstcome_domain::value::{CountryCode, EmailIndex, Money, Sealed};
-use firstcome_domain::{Outcome, ProductId, SaleId, UserId, View as _};
+use firstcome_domain::{Feature, Outcome, ProductId, SaleId, UserId, View as _};
 
 use super::{ADMIN, DAY, History, MINUTE};
 use crate::{fixture, samples};
@@ -43,6 +44,10 @@ fn price(amount: i64) -> Money {
 impl History {
     pub(super) fn set_up(&mut self, level: Level) {
         fixture::raises(level).for_each(|raise| self.must(raise));
+        if level.has(Feature::Reopening) {
+            // Lost orders can be entered only in a shop that was once restored.
+            self.memory.put(RestorePoint::default());
+        }
         for number in 1..=CUSTOMERS {
             let account = Account { email_index: EmailIndex([number; 32]), ..samples::account() };
             let (data_key, account) = (Some(Sealed(vec![number; 66])), Some(account));

@@ -1,0 +1,63 @@
+//! Applies the extension of a sale to its unpaid orders in batches, so that every buyer gets the mail
+//! within moments. The deadlines themselves do not depend on this: see [`super::lazy`].
+
+use super::lazy::catch_up;
+use super::row::ExtensionWalk;
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{OrderId, SaleId};
+use crate::kernel::row::REVISIONS;
+use crate::kernel::value::Revision;
+use crate::order::row::{LiveOrdersByPool, Status};
+use crate::sale::row::Sale;
+use crate::stock::row::PoolId;
+use crate::view::View as _;
+
+/// How many orders the command itself updates. Below level 6, the others are updated only when they
+/// are next accessed.
+const AT_ONCE_MAX: usize = 256;
+/// How many orders each later step updates. Their changes fit into `sweep::STEP_CHANGES_MAX`.
+const STEP_ORDERS_MAX: usize = 30;
+
+const FIRST_ORDER: (Revision, OrderId) = (REVISIONS.0, OrderId::new(0));
+
+/// Updates the first unpaid orders of a sale that this decision has extended, and schedules the rest.
+pub(super) fn start(draft: &mut Draft<'_>, sale: SaleId) {
+    let walk = ExtensionWalk { sale, stamp: draft.stamp(), variants_done: 0, next: FIRST_ORDER };
+    // A walk for an earlier extension is replaced, or else finds nothing left to do.
+    if let Some(rest) = advance(draft, walk, AT_ONCE_MAX)
+        && draft.has(Feature::ExtensionWalks)
+    {
+        draft.put(rest);
+    }
+}
+
+/// Updates the next unpaid orders of a sale, and deletes its walk when none is left.
+pub(crate) fn when_due(draft: &mut Draft<'_>, sale: SaleId) {
+    let Some(walk) = draft.get::<ExtensionWalk>(sale) else { return };
+    match advance(draft, *walk, STEP_ORDERS_MAX) {
+        Some(rest) => drop(draft.put(rest)),
+        None => draft.delete::<ExtensionWalk>(sale),
+    }
+}
+
+/// Updates up to `room` orders, oldest first within each variant. Returns the position after them, or
+/// `None` if the walk is complete.
+fn advance(draft: &mut Draft<'_>, walk: ExtensionWalk, mut room: usize) -> Option<ExtensionWalk> {
+    let sale = draft.get::<Sale>(walk.sale)?;
+    let pools = sale.extra.variants.iter().chain([&sale.id]).map(|id| PoolId::Sale(*id));
+    for (variants_done, pool) in (0..).zip(pools).filter(|(at, _)| *at >= walk.variants_done) {
+        let from = if variants_done == walk.variants_done { walk.next } else { FIRST_ORDER };
+        let first = (pool, Status::PaymentPending, from.0, from.1);
+        let last = (pool, Status::PaymentPending, walk.stamp.revision, OrderId::new(u128::MAX));
+        let unpaid = draft.base().scan::<LiveOrdersByPool>(first, last, room.saturating_add(1));
+        for (.., ticket, order) in unpaid {
+            let Some(left) = room.checked_sub(1) else {
+                return Some(ExtensionWalk { variants_done, next: (ticket, order), ..walk });
+            };
+            room = left;
+            catch_up(draft, order);
+        }
+    }
+    None
+}

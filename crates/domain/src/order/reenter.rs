@@ -1,0 +1,123 @@
+//! Entering an order again that a restore has lost.
+//!
+//! Its buyer was served once already, so nothing that admits buyers applies: the shop may be closed, the
+//! sale paused or over, and others may be waiting. The stock and the limit per customer still apply. The
+//! buyer gets no mail, because staff go on to record what was paid.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::command::{OrderCreateFor, OrderReenter};
+use super::create::{self, ResolvedLine, check_customer, require_active};
+use super::place::place;
+use crate::access_code::uses;
+use crate::draft::Draft;
+use crate::draw::list as draw;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::Sealed;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::{Needs, may};
+use crate::person::limit::Buyer;
+use crate::restore::{RestorePoint, Restored, StaleData};
+use crate::rule::{Rule, Touch};
+use crate::sale::row::Sale;
+use crate::stock::movements::{Cause, pool_of, transfer};
+use crate::stock::row::{PoolId, Reason};
+
+impl Rule for OrderReenter {
+    const SINCE: Level = Feature::Reopening.level();
+
+    fn needs(&self) -> Needs {
+        self.0.needs()
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        let general = create::sums(&self.0.order.lines).into_iter().filter_map(|(pool, units)| {
+            let PoolId::Sale(sale) = pool else { return None };
+            Some(Touch::GeneralUnits(sale, units.into()))
+        });
+        self.0.touches().into_iter().chain(general).collect()
+    }
+
+    fn sealed(&self) -> Option<&Sealed> {
+        self.0.sealed()
+    }
+
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
+        let OrderCreateFor { customer, order: ref command } = self.0;
+        if !may(actor, Permission::ClusterAdmin) {
+            return Err(Refusal::PermissionDenied);
+        }
+        require_restored(draft)?;
+        require_active(draft, customer)?;
+        let (wanted, address) = create::resolve_lines(draft, customer, command)?;
+        let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
+        let mut terms = create::price_with_shipping(draft, command, &wanted, address.as_ref())?;
+        for (sale, _) in sales.clone() {
+            require_could_sell(draft, sale)?;
+            // No code is needed. If staff know the buyer's, it is used up again.
+            if let shown @ Some(_) = command.pass.access_code {
+                let code = uses::require(draft, sale, customer, shown)?;
+                terms.access_code = terms.access_code.or(code);
+            }
+        }
+        check_customer(draft, Buyer { id: customer, claim: command.pass.claim }, None, &sales)?;
+        require_units(draft, &wanted)?;
+
+        let placement = create::prepare(draft, customer, command, &wanted, address, terms)?;
+        for line in wanted.iter().filter(|line| source_of(line) != line.pool) {
+            let (pools, cause) = ((source_of(line), line.pool), Cause::order(command.id));
+            transfer(draft, pools, Reason::Allot, line.quantity.into(), cause);
+        }
+        let mut order = draft.quietly(|draft| place(draft, placement));
+        if order.is_external() {
+            // Staff record its payment here, even if new orders are paid in the other shop.
+            let mut paid_here = Arc::unwrap_or_clone(order);
+            paid_here.payment.extra.external = None;
+            order = draft.put(paid_here);
+        }
+        Ok(Done::Order(order))
+    }
+}
+
+/// Refuses unless the shop has been restored or recovered, or if its data is known to be out of date.
+fn require_restored(draft: &mut Draft<'_>) -> Result<(), Refusal> {
+    if draft.get::<StaleData>(()).is_some() {
+        return Err(Refusal::ShopClosed);
+    }
+    let is_restored =
+        draft.get::<Restored>(()).is_some() || draft.get::<RestorePoint>(()).is_some();
+    field::require(is_restored, "/lost", "never_restored")
+}
+
+/// Refuses if a sale was called off, or its units are kept for a draw that is still to come.
+fn require_could_sell(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
+    sale.require_not_called_off()?;
+    let is_awaited = draw::of(draft, sale).is_some_and(|it| it.randomness.is_none());
+    field::require(sale.closed || !is_awaited, "/lost", "not_drawn")
+}
+
+/// Refuses with `sold_out` unless all units are available. A waitlist has no claim on them.
+fn require_units(draft: &mut Draft<'_>, wanted: &[ResolvedLine]) -> Result<(), Refusal> {
+    let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
+    for line in wanted {
+        let need = needs.entry(source_of(line)).or_default();
+        *need = need.saturating_add(line.quantity.into());
+    }
+    for (pool, need) in needs {
+        let available = pool_of(draft, pool).balances.available;
+        if available < need {
+            return Err(Refusal::SoldOut { pool, available: Some(available), waitlist: false });
+        }
+    }
+    Ok(())
+}
+
+/// Returns the pool that has a line's units. A closed sale has returned them to its product.
+fn source_of(line: &ResolvedLine) -> PoolId {
+    let is_closed = line.sale.as_ref().is_some_and(|sale| sale.closed);
+    if is_closed { PoolId::Product(line.product.id) } else { line.pool }
+}

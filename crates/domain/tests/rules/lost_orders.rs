@@ -1,0 +1,109 @@
+//! Orders that a restore has lost, and that an admin enters again.
+
+use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::*;
+use firstcome_domain::effect::row::Effect;
+use firstcome_domain::order::Status;
+use firstcome_domain::product::Product;
+use firstcome_domain::restore::RestorePoint;
+use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::Profile;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::{Actor, View as _};
+use firstcome_testing::memory::Lookups as _;
+
+use crate::draw_reports::Drop;
+use crate::shop::*;
+use crate::waitlist::sold_out;
+
+const RESTORE: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
+const RELEASE: Action = Action::EffectsRelease(EffectsRelease { is_forced: true });
+
+/// Stops a shop as a restore does.
+fn restore(shop: &mut Shop) {
+    shop.done(RESTORE, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }));
+    shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(RestorePoint::default())));
+    shop.done(RESTORE, pause(SALE));
+    let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+    let withdraw = ProductSetStatus { id: PRODUCT, if_version, discontinued: true };
+    shop.done(RESTORE, Action::ProductSetStatus(withdraw));
+}
+
+#[test]
+fn a_closed_shop_takes_a_lost_order_within_its_stock_and_its_limit() {
+    let mut shop = Shop::with_sale(2);
+    restore(&mut shop);
+    assert_eq!(shop.code(ADMIN, lost_order(1, 1, &[(S, 2)])), "limit_reached");
+    shop.done(ADMIN, lost_order(1, 1, &[(S, 1)]));
+    assert_eq!(shop.code(ADMIN, lost_order(1, 2, &[(S, 1)])), "already_holding");
+    assert_eq!(shop.code(ADMIN, lost_order(2, 1, &[(S, 1)])), "id_in_use");
+    shop.done(ADMIN, lost_order(2, 2, &[(S, 1)]));
+    assert_eq!(shop.code(ADMIN, lost_order(3, 3, &[(S, 1)])), "sold_out");
+    assert_eq!(order_in(shop.done(ADMIN, paid_outside(1))).status, Status::Paid);
+    assert_eq!(shop.units(S), [0, 1, 1]);
+}
+
+#[test]
+fn a_lost_order_goes_before_the_waitlist_and_takes_its_buyer_off_it() {
+    let mut shop = sold_out(1);
+    shop.done(customer(10), join(10, S, 1));
+    shop.done(customer(11), join(11, S, 1));
+    restore(&mut shop);
+    shop.cancel(1);
+    shop.done(ADMIN, lost_order(11, 2, &[(S, 1)]));
+    assert_eq!(shop.memory.pool(S).unwrap().waiting, 1);
+    assert_eq!(shop.units(S), [0, 1, 0]);
+}
+
+#[test]
+fn a_lost_order_of_a_closed_sale_takes_general_stock_also_after_the_reopening() {
+    let mut shop = Shop::with_sale(3);
+    restore(&mut shop);
+    shop.done(STAFF, Action::SaleClose(SaleClose { id: SALE, if_version: None }));
+    shop.done(ADMIN, RELEASE);
+    let before = shop.stock(P).available;
+    let order = order_in(shop.done(ADMIN, lost_order(1, 1, &[(S, 1)])));
+    assert_eq!((order.lines[0].pool, shop.stock(P).available), (S, before - 1));
+    shop.cancel(1);
+    assert_eq!(shop.stock(P).available, before);
+}
+
+#[test]
+fn the_buyer_of_a_lost_order_is_not_asked_to_pay_here_or_in_the_other_shop() {
+    let mut shop = Shop::with_sale(3);
+    shop.sign_up(1);
+    let profile = Profile { payment_instructions: Some("IBAN".into()), ..Profile::default() };
+    shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
+    restore(&mut shop);
+    shop.done(ADMIN, lost_order(1, 1, &[(S, 1)]));
+    assert_eq!(shop.memory.all::<Effect>().filter_map(Effect::order).count(), 0);
+
+    let update = SettingsUpdate { if_version: 0, settings: Settings::default() };
+    let extra = SettingsExtra { is_checkout_external: true, ..SettingsExtra::default() };
+    shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
+    assert!(!order_in(shop.done(ADMIN, lost_order(2, 2, &[(S, 1)]))).is_external());
+    assert_eq!(order_in(shop.done(ADMIN, paid_outside(2))).status, Status::Paid);
+}
+
+#[test]
+fn only_an_admin_of_a_restored_shop_enters_a_lost_order() {
+    let (mut shop, lost) = (Shop::with_sale(3), || lost_order(1, 1, &[(S, 1)]));
+    assert_eq!(shop.code(ADMIN, lost()), "invalid_field");
+    restore(&mut shop);
+    for actor in [customer(1), STAFF, SUPPORT] {
+        assert_eq!(shop.code(actor, lost()), "permission_denied");
+    }
+    let report = StaleDataReport { reason: "the bucket is ahead".into(), shared_until: None };
+    shop.done(Actor::Node, Action::StaleDataReport(report));
+    assert_eq!(shop.code(ADMIN, lost()), "shop_closed");
+}
+
+#[test]
+fn a_lost_order_takes_nothing_from_an_awaited_draw_or_a_sale_that_was_called_off() {
+    let mut shop = Drop::collecting(Shop::empty(), 2, 4).shop;
+    let lost = || lost_order(1, 1, &[(PoolId::Sale(SALE), 1)]);
+    restore(&mut shop);
+    assert_eq!(shop.code(ADMIN, lost()), "invalid_field");
+    shop.done(ADMIN, call_off(SALE));
+    assert_eq!(shop.code(ADMIN, lost()), "sale_closed");
+}
