@@ -64,4 +64,23 @@ async function aRefusedPurchaseComesBackAsTheFormAfterTheLogin({ cluster }) {
   await page.close();
 }
 
-module.exports = [oneClickEntersTheDrawThroughTheSignUp, aRefusedPurchaseComesBackAsTheFormAfterTheLogin];
+// The button of a page that has missed a postponement becomes usable too early.
+async function aClickBeforeTheOpeningStillShowsTheBuyerAsLoggedIn({ cluster }) {
+  const sale = await saleInSizes(cluster, { opens_at: tomorrow() });
+  const page = await visitor(cluster.nodes[0], { viewport: PHONE_390 });
+  await page.goto(`/login?next=/sales/${sale.id}`);
+  await submit(page, "/login", { email: "ann@example.com", password: PASSWORD });
+  await sees(page, "You are logged in");
+  await page.check(`[value=${sale.variants[0].sale_id}]`);
+  await page.$eval("[data-opens]", (button) => button.removeAttribute("disabled"));
+  await page.click("[data-opens]");
+  await sees(page, "The drop has not opened yet");
+  await sees(page, "You are logged in");
+  await page.close();
+}
+
+module.exports = [
+  oneClickEntersTheDrawThroughTheSignUp,
+  aRefusedPurchaseComesBackAsTheFormAfterTheLogin,
+  aClickBeforeTheOpeningStillShowsTheBuyerAsLoggedIn,
+];

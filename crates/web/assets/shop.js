@@ -305,7 +305,7 @@ function showOutcome(answer, page) {
   setOffline(false);
   start();
   show();
-  if (!isClockSet && main.querySelector("[data-until]")) keepClock();
+  if (main.querySelector("[data-until]")) Promise.resolve(isClockSet || keepClock()).then(showReadiness);
 }
 
 function loadLater() {
