@@ -111,12 +111,12 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         if origin != Origin::Own && table.header.has("name") {
             reader.drop_shared_skus(&mut families);
         }
-        if table.layout >= SHOPIFY || !has_our_titles {
+        let is_our_export = table.header.has("product_id") && table.unknown.is_empty();
+        if table.layout >= SHOPIFY || !(has_our_titles || is_our_export) {
             // Only this shop's own titles say that a price is what buyers pay.
             let priced = families.iter().flat_map(Family::entries).filter(|it| it.price.is_some());
             priced.for_each(|entry| report.note(entry.line, Note::TaxIncluded));
         }
-        let is_our_export = table.header.has("product_id") && table.unknown.is_empty();
         if is_dry_run && !is_our_export {
             unread::columns(&table).for_each(|column| report.note_values(column));
         }

@@ -78,6 +78,8 @@ async fn a_layout_that_does_not_say_whether_prices_include_tax_gets_a_note() {
         ("products", woo("20"), 1),
         (TILL, till(["1", "2", "3"], ["10", "12", "9"]), 1),
         ("products", "name,price,stock\nLamp,49.00,3\n".to_owned(), 0),
+        // Our own export calls the stock `available`.
+        ("products", "product_id,name,price,available\n,Vase,49.00,3\n".to_owned(), 0),
     ] {
         assert_eq!(
             noted(&imported(&site, route, &file).await, "tax_included").as_array().unwrap().len(),
