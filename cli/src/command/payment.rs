@@ -74,7 +74,8 @@ enum Provider {
 enum Attention {
     /// Money has to go back and is not confirmed back, also money that was paid by transfer.
     Owed,
-    /// A refund failed, the payment is disputed, or money was refunded at the provider.
+    /// Staff must look at it, for example after a failed refund, a dispute, or a difference with the
+    /// other shop.
     Review,
 }
 
