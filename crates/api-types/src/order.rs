@@ -496,6 +496,15 @@ pub struct NewOrderFor {
     /// and its buyer gets no mail about it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lost: bool,
+    /// With `lost`: the number that the order had. It keeps that number, and cannot be entered twice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "K0F3QZ")]
+    pub number: Option<String>,
+    /// With `lost`, instead of `customer_id`: the buyer's e-mail address. If no account has it, one is
+    /// created, without a password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "bob@example.com")]
+    pub email: Option<String>,
 }
 
 /// How the order was paid.

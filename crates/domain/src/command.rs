@@ -45,12 +45,12 @@ pub use crate::mailing::command::{MailingStep, MessageSend, MessageStop};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
-    CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderCancelWithRestock,
-    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderDeliverAt, OrderExchange,
-    OrderRedirect, OrderReenter, OrderRefund, OrderReinstate, OrderReturn, OrderReturnLines,
-    OrderShip, OrderUnpack, OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine,
-    RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo,
-    WithdrawalByCode, WithdrawalDecide, WithdrawalRecord,
+    CancellationAsk, CancellationReject, LostAccount, OrderAddressSet, OrderCancel,
+    OrderCancelWithRestock, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver,
+    OrderDeliverAt, OrderExchange, OrderRedirect, OrderReenter, OrderRefund, OrderReinstate,
+    OrderReturn, OrderReturnLines, OrderShip, OrderUnpack, OrderWithdraw, OrdersAcknowledge,
+    OrdersPack, ReceivedLine, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject,
+    ReturnWithdraw, ShipTo, WithdrawalByCode, WithdrawalDecide, WithdrawalRecord,
 };
 pub use crate::order::reservation::{
     OrderCommit, OrderReserve, Reserve, ReserveExtra, WaitlistReserve, WishlistReserve,

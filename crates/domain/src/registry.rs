@@ -41,6 +41,7 @@ use crate::label::row::Labels;
 use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, MessagesByTicket, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
+use crate::order::number::KeptNumber;
 use crate::order::row::AwaitedTransfers;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
@@ -315,7 +316,7 @@ rows! {
     IssuedCodes, Labels, Reminder, Transaction, DrawActs, AlarmMails, RestorePurpose, ImageSizes,
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
     ReservingEntry, RestorePoint, StaleData, KeyCopy, MailedOrder, ShortHoldEntry, FormerPromises,
-    ExtensionWalk,
+    ExtensionWalk, KeptNumber,
     #[cfg(feature = "next")]
     OrderNote
 }

@@ -39,6 +39,7 @@ use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::label::{LabelScope, Labels};
 use firstcome_domain::mailing::Audience;
+use firstcome_domain::order::number::{KeptNumber, OrderNumber};
 use firstcome_domain::order::statement::{CancellationRequest, Verdict};
 use firstcome_domain::order::{Order, OrderExtra};
 use firstcome_domain::order_archive::FileId;
@@ -1359,11 +1360,22 @@ pub fn level_6_actions() -> Vec<Action> {
     .collect()
 }
 
+/// Returns a sample of the row that finds a lost order by its old number.
+pub const fn kept_number() -> KeptNumber {
+    KeptNumber { number: OrderNumber { ticket: Revision::new(415), position: 416 }, order: ORDER }
+}
+
 fn lost_order() -> Action {
     let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
     let (address, pass) = (Some(ShipTo::Later), Pass::default());
     let order = OrderCreate { id: ORDER, lines, address, expected_total: None, pass };
-    Action::OrderReenter(OrderReenter(OrderCreateFor { customer: UserId::new(414), order }))
+    let account =
+        LostAccount { data_key: Sealed(vec![24; 66]), account: account(), mailbox: [25; 16] };
+    Action::OrderReenter(OrderReenter {
+        create: OrderCreateFor { customer: UserId::new(414), order },
+        number: Some(kept_number().number),
+        account: Some(Box::new(account)),
+    })
 }
 
 /// Returns samples of what feature level 6 added to the commands about orders.
@@ -1475,6 +1487,7 @@ pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, For
         cancellation: Some(CancellationRequest { at: Millis::new(395), verdict: Some(verdict) }),
         deposit_moves: 3,
         deposit_country: Some(Some(country())),
+        kept_number: Some(kept_number().number),
         ..order.extra
     };
     let (returns, delivery_time) = (Some("Within 14 days.".into()), Some("2 days".into()));

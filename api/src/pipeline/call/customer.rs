@@ -116,4 +116,13 @@ impl Call {
         }
         Ok(key)
     }
+
+    /// Returns the data key of a user whom this request creates. It is the key that has already sealed
+    /// some of their data in this request, or else a new one.
+    pub(crate) fn key_of_newcomer(&self, id: UserId) -> Result<DataKey, Problem> {
+        let data_key =
+            self.newcomer.lock().as_ref().filter(|it| it.id == id).map(|it| it.data_key.clone());
+        let drawn = DataKey::of(&self.app.keys, Some(&User { data_key, ..User::unknown(id) }))?;
+        drawn.map_or_else(|| self.data_key_or_create(Customer { id, name: None }), Ok)
+    }
 }

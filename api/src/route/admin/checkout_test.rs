@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use firstcome_api_types::checkout_test::{CheckoutFinding, CheckoutTestBody, NewCheckoutTest};
 use firstcome_api_types::op;
-use firstcome_domain::SaleId;
+use firstcome_domain::product::Product;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{RowSource, SaleId, View as _};
 use firstcome_i18n::Locale;
 use firstcome_services::payment::SampleSale;
 
@@ -36,7 +38,7 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
         };
         Problem::new(code).detail(failure.detail)
     })?;
-    if sale.is_draft {
+    if call.app.node.read(|rows| is_draft(rows, id))? {
         report.warnings.push(CheckoutFinding::of("draft", None));
     }
     for it in report.findings.iter_mut().chain(&mut report.warnings) {
@@ -51,4 +53,11 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
         warnings: report.warnings,
     };
     ApiResponse::json(call.route, &body)
+}
+
+/// Returns whether a sale or its product is a draft, which buyers cannot see.
+fn is_draft(rows: &dyn RowSource, id: SaleId) -> bool {
+    rows.get::<Sale>(id).is_some_and(|sale| {
+        sale.extra.is_draft || rows.get::<Product>(sale.product).is_some_and(|it| it.extra.is_draft)
+    })
 }

@@ -21,6 +21,7 @@ mod month;
 pub(crate) mod order;
 pub(crate) mod order_columns;
 mod order_filter;
+mod order_for;
 mod order_search;
 mod packing;
 pub(crate) mod payment;

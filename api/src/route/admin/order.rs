@@ -3,13 +3,13 @@
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    Acknowledgement, DeliveryReport, NewCancellation, NewExchange, NewLine, NewOrder, NewOrderFor,
-    OrderBody, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
+    Acknowledgement, DeliveryReport, NewCancellation, NewExchange, NewLine, OrderBody, PaidOutside,
+    ReturnReceipt, ReturnRejection, Shipment,
 };
 use firstcome_domain::command::{
-    OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderDeliverAt,
-    OrderExchange, OrderReenter, OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle,
-    ReceivedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
+    OrderCancel, OrderCancelWithRestock, OrderDeliver, OrderDeliverAt, OrderExchange,
+    OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine, ReturnReceive,
+    ReturnReceiveExtra, ReturnReject, Settlement, TransferRecord,
 };
 use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
@@ -21,10 +21,10 @@ use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Feature, Permission, Refusal, Role, View as _};
 use firstcome_secrets::account::external_name;
 
-use super::interrupted;
 use super::order_filter::{FILTERS, OrderSearch};
+use super::{interrupted, order_for};
 use crate::openapi::spec::KeyRule;
-use crate::pipeline::call::{Call, Customer, PageRequest};
+use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::request::fields::Fields;
@@ -32,7 +32,7 @@ use crate::request::paging::ListName;
 use crate::response::order::{add_actions, add_details};
 use crate::response::success::ApiResponse;
 use crate::route::shop::order::{
-    PLACE_ORDER, answer, current, fresh_id, lines_of_order, order_command, read_order,
+    PLACE_ORDER, answer, current, fresh_id, lines_of_order, read_order,
 };
 use crate::route::table::routes;
 
@@ -147,41 +147,7 @@ pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
-    let make = || {
-        let body: NewOrderFor = call.json()?;
-        let (id, subject) = (body.customer_id.as_deref(), body.external_subject.as_deref());
-        let customer =
-            Customer::named(&call, ("customer_id", id), body.issuer.as_deref(), subject)?;
-        let NewOrderFor {
-            lines,
-            address_id,
-            address,
-            address_later,
-            expected_total,
-            access_code,
-            lost,
-            ..
-        } = body;
-        let order = NewOrder {
-            lines,
-            address_id,
-            address,
-            address_later,
-            reserve: false,
-            short_hold: false,
-            expected_total,
-            access_code,
-        };
-        let customer_id = customer.id;
-        let order = order_command(order, &call, customer)?;
-        let create = OrderCreateFor { customer: customer_id, order };
-        Ok(if lost {
-            Action::OrderReenter(OrderReenter(create))
-        } else {
-            Action::OrderCreateFor(create)
-        })
-    };
-    answer(&call, &call.propose_sealed(make).await?, "/v1/admin/orders")
+    answer(&call, &order_for::propose(&call).await?, "/v1/admin/orders")
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {

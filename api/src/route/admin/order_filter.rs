@@ -7,7 +7,7 @@ use firstcome_domain::kernel::date::Date;
 use firstcome_domain::label::LabelScope;
 use firstcome_domain::order::{Concern, Order, OrderNumber};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::{Permission, Revision, UserId};
+use firstcome_domain::{Permission, Revision, UserId, View as _};
 use firstcome_secrets::account;
 use firstcome_secrets::email::EmailAddress;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, Page, ReadView};
@@ -165,8 +165,11 @@ impl OrderSearch {
         let Some(number) = self.number else {
             return view.orders(self.filter, direction, after, limit);
         };
-        // An order number contains its ticket, and the orders of a ticket are adjacent.
-        let before = Revision::new(number.ticket.get().saturating_sub(1));
+        let Some(order) = number.find(view).and_then(|id| view.get::<Order>(id)) else {
+            return Page { items: Vec::new(), next: None };
+        };
+        // The other filters apply too, so list the orders of its ticket, which are adjacent.
+        let before = Revision::new(order.ticket.revision.get().saturating_sub(1));
         let ticket_after = self.filter.ticket_after.max(Some(before));
         let filter = OrderFilter { ticket_after, ..self.filter };
         let mut items = view.orders(filter, Direction::Ascending, None, PER_TICKET_MAX).items;

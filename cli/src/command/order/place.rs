@@ -13,7 +13,7 @@ use crate::command::argument::with_raw;
 use crate::command::price::Price;
 
 #[derive(clap::Args)]
-#[command(group(clap::ArgGroup::new("buyer").args(["customer", "for_subject"])))]
+#[command(group(clap::ArgGroup::new("buyer").args(["customer", "for_subject", "for_email"])))]
 pub(super) struct Args {
     /// Sale to buy from (sal_...); in a sale over variants, that of the variant.
     #[arg(long, required_unless_present = "product", conflicts_with = "product")]
@@ -31,7 +31,7 @@ pub(super) struct Args {
     #[command(flatten)]
     delivery: Delivery,
     /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
-    #[arg(long, conflicts_with_all = ["customer", "for_subject"])]
+    #[arg(long, conflicts_with = "buyer")]
     reserve: bool,
     /// Reserve with a short hold, as the storefront does.
     #[arg(long)]
@@ -54,6 +54,12 @@ pub(super) struct Args {
     /// Admins: enter an order again that a restore has lost, also while the shop is closed.
     #[arg(long, requires = "buyer")]
     lost: bool,
+    /// With --lost: the number that the order had. It keeps it, and cannot be entered twice.
+    #[arg(long, requires = "lost")]
+    number: Option<String>,
+    /// With --lost: the buyer's e-mail address. An account that is lost too is created again.
+    #[arg(long, value_name = "ADDRESS", requires = "lost")]
+    for_email: Option<String>,
 }
 
 /// Where a new order goes.
@@ -75,7 +81,7 @@ impl Args {
     /// Checks whether the arguments name a customer, which means that staff place the order on that
     /// customer's behalf.
     pub(super) const fn is_for_another(&self) -> bool {
-        self.customer.is_some() || self.for_subject.is_some()
+        self.customer.is_some() || self.for_subject.is_some() || self.for_email.is_some()
     }
 
     /// Fetches the currency of the sale or product being ordered. Returns `None` if neither is
@@ -113,6 +119,8 @@ impl Args {
             address_later,
             access_code: self.access_code,
             lost: self.lost,
+            number: self.number,
+            email: self.for_email,
         };
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);

@@ -2,12 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::number::OrderNumber;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{AddressId, OrderId, UserId};
-use crate::kernel::identity::Pass;
+use crate::kernel::identity::{Digest, Pass};
 use crate::kernel::value::{CountryCode, EmailIndex, Millis, Money, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::stock::row::PoolId;
+use crate::user::row::Account;
 
 /// One requested line; its target is a sale or a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -80,7 +82,25 @@ pub struct OrderCreateFor {
 
 /// `POST /v1/admin/orders` with `lost`: an admin enters an order again that a restore has lost.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct OrderReenter(pub OrderCreateFor);
+pub struct OrderReenter {
+    /// The order and its buyer.
+    pub create: OrderCreateFor,
+    /// The number that the order had, and keeps. Without it, the order gets a new one.
+    pub number: Option<OrderNumber>,
+    /// The account to create for the buyer, if the restore has lost that too.
+    pub account: Option<Box<LostAccount>>,
+}
+
+/// A customer's account without a password. Its owner gets in with a mailed code or a password reset.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct LostAccount {
+    /// Their data key.
+    pub data_key: Sealed,
+    /// Their e-mail address and profile.
+    pub account: Account,
+    /// The hash of their mailbox.
+    pub mailbox: Digest,
+}
 
 /// `POST /v1/orders/{id}/cancellations`, `POST /v1/admin/orders/{id}/cancellations`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

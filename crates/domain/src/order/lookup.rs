@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::number::OrderNumber;
+use super::number::{KeptNumber, OrderNumber};
 use super::row::{Order, OrdersByTicket};
 use crate::kernel::id::{ALPHABET, OrderId};
 use crate::order_archive::row::ArchivedByTicket;
@@ -18,6 +18,9 @@ impl OrderNumber {
     /// Returns the id of the order with this number, archived or not, or `None` if there is none.
     pub fn find(self, view: &dyn RowSource) -> Option<OrderId> {
         let Self { ticket, position } = self;
+        if let Some(kept) = view.get::<KeptNumber>((ticket, position)) {
+            return Some(kept.order);
+        }
         let (first, last) = (OrderId::new(0), OrderId::new(u128::MAX));
         let placed = view.scan::<OrdersByTicket>((ticket, first), (ticket, last), PER_TICKET_MAX);
         let has_it = |id: &_| view.get::<Order>(*id).is_some_and(|it| it.number() == Some(self));

@@ -5,24 +5,52 @@
 //! and no index, and none is used twice: a restore skips past all lost revisions. The letter
 //! catches most typing errors, and keeps spreadsheets from treating an order number as a numeric
 //! value.
+//!
+//! The one exception is an order that was entered again after a restore had lost it. It keeps its old
+//! number, and is found through a [`KeptNumber`].
 
 use std::fmt::{self, Write as _};
 use std::str::FromStr;
 
-use crate::kernel::id::ALPHABET;
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::{ALPHABET, OrderId};
+use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Revision;
+use crate::kernel::version::Versioned;
 
 /// 19 is prime, so that swapping adjacent digits changes the letter too.
 const CHECK_LETTERS: &[u8; 19] = b"BCDFGHJKMNPQRSTVWXZ";
 /// Tickets are padded to this length.
 const DIGITS_MIN: u32 = 5;
 /// The short name of an order.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderNumber {
     /// The log entry that placed the order.
     pub ticket: Revision,
     /// Its position among the orders of that entry, from 0.
     pub position: u16,
+}
+
+/// The number of a lost order, and the order that was entered in its place. From level 6 on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct KeptNumber {
+    /// The number that the buyer knows.
+    pub number: OrderNumber,
+    /// The order that has it now, which may have been archived.
+    pub order: OrderId,
+}
+
+impl Versioned for KeptNumber {}
+
+impl Row for KeptNumber {
+    const TABLE: TableId = TableId(152);
+    const NAME: &'static str = "kept_numbers";
+    type Key = (Revision, u16);
+
+    fn key(&self) -> Self::Key {
+        (self.number.ticket, self.number.position)
+    }
 }
 
 /// Text that is not an order number.

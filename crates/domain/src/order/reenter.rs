@@ -2,13 +2,15 @@
 //!
 //! Its buyer was served once already, so nothing that admits buyers applies: the shop may be closed, the
 //! sale paused or over, and others may be waiting. The stock and the limit per customer still apply. The
-//! buyer gets no mail, because staff go on to record what was paid.
+//! buyer gets no mail, because staff go on to record what was paid. The order can keep its old number,
+//! which also keeps it from being entered twice.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::command::{OrderCreateFor, OrderReenter};
+use super::command::{LostAccount, OrderCreateFor, OrderReenter};
 use super::create::{self, ResolvedLine, check_customer, require_active};
+use super::number::{KeptNumber, OrderNumber};
 use super::place::place;
 use crate::access_code::uses;
 use crate::draft::Draft;
@@ -18,6 +20,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
+use crate::keyring::rules::require_email_key;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
 use crate::person::limit::Buyer;
@@ -26,33 +29,42 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::movements::{Cause, pool_of, transfer};
 use crate::stock::row::{PoolId, Reason};
+use crate::user::row::{Account, User, UserExtra};
+use crate::user::rules as users;
 
 impl Rule for OrderReenter {
     const SINCE: Level = Feature::Reopening.level();
 
     fn needs(&self) -> Needs {
-        self.0.needs()
+        self.create.needs()
     }
 
     fn touches(&self) -> Vec<Touch> {
-        let general = create::sums(&self.0.order.lines).into_iter().filter_map(|(pool, units)| {
-            let PoolId::Sale(sale) = pool else { return None };
-            Some(Touch::GeneralUnits(sale, units.into()))
-        });
-        self.0.touches().into_iter().chain(general).collect()
+        let general =
+            create::sums(&self.create.order.lines).into_iter().filter_map(|(pool, units)| {
+                let PoolId::Sale(sale) = pool else { return None };
+                Some(Touch::GeneralUnits(sale, units.into()))
+            });
+        self.create.touches().into_iter().chain(general).collect()
     }
 
     fn sealed(&self) -> Option<&Sealed> {
-        self.0.sealed()
+        self.create.sealed()
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let OrderCreateFor { customer, order: ref command } = self.0;
+        let OrderCreateFor { customer, order: ref command } = self.create;
         if !may(actor, Permission::ClusterAdmin) {
             return Err(Refusal::PermissionDenied);
         }
         require_restored(draft)?;
         require_active(draft, customer)?;
+        self.number.map_or(Ok(()), |number| require_lost(draft, number))?;
+        if let Some(new) = &self.account {
+            users::require_fits(&new.data_key, &new.account)?;
+            require_email_key(draft, &new.account)?;
+            users::require_new(draft, customer, &new.account)?;
+        }
         let (wanted, address) = create::resolve_lines(draft, customer, command)?;
         let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
         let mut terms = create::price_with_shipping(draft, command, &wanted, address.as_ref())?;
@@ -72,15 +84,26 @@ impl Rule for OrderReenter {
             let (pools, cause) = ((source_of(line), line.pool), Cause::order(command.id));
             transfer(draft, pools, Reason::Allot, line.quantity.into(), cause);
         }
-        let mut order = draft.quietly(|draft| place(draft, placement));
-        if order.is_external() {
-            // Staff record its payment here, even if new orders are paid in the other shop.
-            let mut paid_here = Arc::unwrap_or_clone(order);
-            paid_here.payment.extra.external = None;
-            order = draft.put(paid_here);
+        if let Some(LostAccount { data_key, account, mailbox }) = self.account.as_deref() {
+            let extra = UserExtra { mailbox: Some(*mailbox), ..UserExtra::default() };
+            let account = Account { password_version: 0, ..account.clone() };
+            users::insert(draft, User { extra, ..User::unknown(customer) }, data_key, account);
         }
-        Ok(Done::Order(order))
+        let mut order = Arc::unwrap_or_clone(draft.quietly(|draft| place(draft, placement)));
+        // Staff record its payment here, even if new orders are paid in the other shop.
+        order.payment.extra.external = None;
+        order.extra.kept_number = self.number;
+        if let Some(number) = self.number {
+            draft.put(KeptNumber { number, order: order.id });
+        }
+        Ok(Done::Order(draft.put(order)))
     }
+}
+
+/// Refuses a number that an order has, or that a later order may get.
+fn require_lost(draft: &Draft<'_>, number: OrderNumber) -> Result<(), Refusal> {
+    field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
+    field::require(number.find(draft.base()).is_none(), "/number", "not_lost")
 }
 
 /// Refuses unless the shop has been restored or recovered, or if its data is known to be out of date.

@@ -385,6 +385,8 @@ optional_fields! {
         pub deposit_moves: u8,
         /// Once the deposit may move no more: the tax country in which it stays while the order is unpaid.
         pub deposit_country: Option<Option<CountryCode>>,
+        /// The number that it had before a restore lost it. Read it with [`Order::number`].
+        pub kept_number: Option<OrderNumber>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -456,7 +458,8 @@ impl Order {
 
     /// Returns the short order number that people use. Orders of feature level 1 have none.
     pub fn number(&self) -> Option<OrderNumber> {
-        self.extra.position.map(|position| OrderNumber { ticket: self.ticket.revision, position })
+        let own = |position| OrderNumber { ticket: self.ticket.revision, position };
+        self.extra.kept_number.or(self.extra.position.map(own))
     }
 
     /// Returns whether the order was placed at feature level 1. Such an order has no number, its lines

@@ -172,7 +172,11 @@ pub(crate) fn require_terms(draft: &mut Draft<'_>, version: Option<u64>) -> Resu
     field::require(are_known, "/terms_version", "unknown_terms")
 }
 
-fn require_new(draft: &mut Draft<'_>, id: UserId, account: &Account) -> Result<(), Refusal> {
+pub(crate) fn require_new(
+    draft: &mut Draft<'_>,
+    id: UserId,
+    account: &Account,
+) -> Result<(), Refusal> {
     if by_email(draft.base(), account.email_index).is_some() && !seeded::trusts_the_node() {
         return Err(Refusal::EmailTaken);
     }

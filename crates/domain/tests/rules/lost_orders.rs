@@ -3,13 +3,13 @@
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::row::Effect;
-use firstcome_domain::order::Status;
+use firstcome_domain::order::{OrderNumber, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::Profile;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::{Actor, View as _};
+use firstcome_domain::{Actor, Revision, View as _};
 use firstcome_testing::memory::Lookups as _;
 
 use crate::draw_reports::Drop;
@@ -83,6 +83,25 @@ fn the_buyer_of_a_lost_order_is_not_asked_to_pay_here_or_in_the_other_shop() {
     shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     assert!(!order_in(shop.done(ADMIN, lost_order(2, 2, &[(S, 1)]))).is_external());
     assert_eq!(order_in(shop.done(ADMIN, paid_outside(2))).status, Status::Paid);
+}
+
+#[test]
+fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
+    let mut shop = Shop::with_sale(5);
+    let present = shop.order(1, S, 1).number().unwrap();
+    restore(&mut shop);
+    let numbered = |id, number| {
+        let Action::OrderReenter(lost) = lost_order(id, id, &[(S, 1)]) else { panic!("an order") };
+        Action::OrderReenter(OrderReenter { number: Some(number), ..lost })
+    };
+    let lost = OrderNumber { position: 1, ..present };
+    assert_eq!(order_in(shop.done(ADMIN, numbered(2, lost))).number(), Some(lost));
+    assert_eq!(lost.find(&shop.memory), Some(oid(2)));
+    let future = OrderNumber { ticket: Revision::new(1 << 40), position: 0 };
+    for (number, why) in [(lost, "not_lost"), (present, "not_lost"), (future, "never_issued")] {
+        let refusal = shop.refused(ADMIN, numbered(3, number));
+        assert!(format!("{refusal:?}").contains(why), "{refusal:?}");
+    }
 }
 
 #[test]

@@ -254,6 +254,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(entry);
     memory.put(promises);
     memory.put(firstcome_testing::samples::extension_walk());
+    memory.put(firstcome_testing::samples::kept_number());
 }
 
 /// Every row of one table.

@@ -89,8 +89,8 @@ pub(crate) fn order_for(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Ac
 
 /// The same order as one that a restore has lost.
 pub(crate) fn lost_order(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Action {
-    let Action::OrderCreateFor(order) = order_for(customer, id, lines) else { panic!("an order") };
-    Action::OrderReenter(OrderReenter(order))
+    let Action::OrderCreateFor(create) = order_for(customer, id, lines) else { panic!("an order") };
+    Action::OrderReenter(OrderReenter { create, number: None, account: None })
 }
 
 pub(crate) const fn wish(target: PoolId, quantity: u32) -> Action {

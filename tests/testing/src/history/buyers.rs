@@ -49,7 +49,8 @@ impl History {
                 if kind == 4 {
                     let create = OrderCreateFor { customer, order };
                     if reserves && self.memory.level().has(Feature::Reopening) {
-                        return (ADMIN, Action::OrderReenter(OrderReenter(create)));
+                        let lost = OrderReenter { create, number: None, account: None };
+                        return (ADMIN, Action::OrderReenter(lost));
                     }
                     return (ADMIN, Action::OrderCreateFor(create));
                 }

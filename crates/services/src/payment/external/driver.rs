@@ -119,8 +119,6 @@ pub struct SampleSale {
     pub(in crate::payment) holds_for_transfers: bool,
     /// Whether the order is really made in the other shop.
     pub(in crate::payment) makes_order: bool,
-    /// Whether the sale or its product is a draft, which buyers cannot see.
-    pub is_draft: bool,
 }
 
 /// The result of a checkout test.

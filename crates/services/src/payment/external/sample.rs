@@ -65,7 +65,6 @@ impl SampleSale {
             buyer: Buyer { address, ..Buyer::default() },
             adds_tax: settings.adds_external_tax,
             holds_for_transfers: settings.external_transfer_ms.is_some(),
-            is_draft: sale.extra.is_draft || rows.get::<Product>(sale.product)?.extra.is_draft,
         })
     }
 }

@@ -7,7 +7,7 @@ use firstcome_domain::mailing::row::{About, Content, Detail, MailingMail};
 use firstcome_domain::sale::{SaleExtra, Warning};
 use firstcome_domain::shop::{Profile, Shop};
 use firstcome_testing::samples::{
-    extension_walk, level_6_actions, level_6_order_rows, level_6_rows,
+    extension_walk, kept_number, level_6_actions, level_6_order_rows, level_6_rows,
 };
 
 use super::*;
@@ -25,6 +25,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &entry);
     add_row(all, &promises);
     add_row(all, &extension_walk());
+    add_row(all, &kept_number());
     let changes = order_events().into_iter().map(|what| Event::OrderChanged {
         order: ORDER,
         status: Status::Paid,
