@@ -15,6 +15,7 @@ enter() {
     --address '{"recipient":"Bob","line1":"Beispielweg 7","country":"DE"}' "$@"
 }
 prints 'names no user' enter --number $NUMBER --for usr_01MBG8ZDJFER6SEBM5AVP5H70Z
+prints 'value is required' enter --number '' --for-email bob@example.com
 LOST=$(enter --number $NUMBER --for-email bob@example.com)
 prints 'entered already' enter --number $NUMBER --for-email eve@example.com
 prints 'already_holding' enter --for-email bob@example.com

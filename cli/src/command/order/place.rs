@@ -1,5 +1,6 @@
 //! `firstcome order create`, and the arguments that it shares with the wishlist and the waitlist.
 
+use clap::builder::NonEmptyStringValueParser;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewOrderFor, OrderBody};
 use firstcome_api_types::words::OrderStatus;
@@ -55,10 +56,11 @@ pub(super) struct Args {
     #[arg(long, requires = "buyer")]
     lost: bool,
     /// With --lost: the number that the order had. It keeps it, and cannot be entered twice.
-    #[arg(long, requires = "lost")]
+    #[arg(long, requires = "lost", value_parser = NonEmptyStringValueParser::new())]
     number: Option<String>,
     /// With --lost: the buyer's e-mail address. An account that is lost too is created again.
     #[arg(long, value_name = "ADDRESS", requires = "lost")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
     for_email: Option<String>,
 }
 

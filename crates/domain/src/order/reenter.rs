@@ -1,7 +1,7 @@
 //! Entering an order again that a restore has lost.
 //!
 //! Its buyer was served once already, so nothing that admits buyers applies: the shop may be closed, the
-//! sale paused or over, and others may be waiting. The stock and the limit per customer still apply. The
+//! sale paused or over, and others may be waiting, even for a draw. The stock and the limit per customer still apply. The
 //! buyer gets no mail, because staff go on to record what was paid. The order can keep its old number,
 //! which also keeps it from being entered twice.
 
@@ -12,9 +12,9 @@ use super::command::{LostAccount, OrderCreateFor, OrderReenter};
 use super::create::{self, ResolvedLine, check_customer, require_active};
 use super::number::{KeptNumber, OrderNumber};
 use super::place::place;
+use super::row::{Order, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
-use crate::draw::list as draw;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
@@ -59,7 +59,7 @@ impl Rule for OrderReenter {
         }
         require_restored(draft)?;
         require_active(draft, customer)?;
-        self.number.map_or(Ok(()), |number| require_lost(draft, number))?;
+        let mistaken = self.number.map(|number| require_lost(draft, number)).transpose()?.flatten();
         if let Some(new) = &self.account {
             users::require_fits(&new.data_key, &new.account)?;
             require_email_key(draft, &new.account)?;
@@ -93,6 +93,10 @@ impl Rule for OrderReenter {
         // Staff record its payment here, even if new orders are paid in the other shop.
         order.payment.extra.external = None;
         order.extra.kept_number = self.number;
+        if let Some(mut mistaken) = mistaken {
+            mistaken.extra.kept_number = None;
+            draft.put(mistaken);
+        }
         if let Some(number) = self.number {
             draft.put(KeptNumber { number, order: order.id });
         }
@@ -100,10 +104,16 @@ impl Rule for OrderReenter {
     }
 }
 
-/// Refuses a number that an order has, or that a later order may get.
-fn require_lost(draft: &Draft<'_>, number: OrderNumber) -> Result<(), Refusal> {
+/// Refuses a number that an order has, or that a later order may get. The exception is an earlier attempt
+/// to enter the lost order that was canceled unpaid. That order is returned, and must give the number up.
+fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Order>, Refusal> {
     field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
-    field::require(number.find(draft.base()).is_none(), "/number", "not_lost")
+    let Some(holder) = number.find(draft.base()) else { return Ok(None) };
+    let mistaken = draft.get::<Order>(holder).filter(|it| {
+        it.extra.kept_number.is_some() && it.status == Status::Canceled && it.paid_at().is_none()
+    });
+    field::require(mistaken.is_some(), "/number", "not_lost")?;
+    Ok(mistaken.map(Arc::unwrap_or_clone))
 }
 
 /// Refuses unless the shop has been restored or recovered, or if its data is known to be out of date.
@@ -116,11 +126,14 @@ fn require_restored(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     field::require(is_restored, "/lost", "never_restored")
 }
 
-/// Refuses if a sale was called off, or its units are kept for a draw that is still to come.
-fn require_could_sell(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
+/// Refuses if a sale was called off or has not opened yet. Before the opening, a draw's list is not
+/// frozen, so its report could not show the order.
+fn require_could_sell(draft: &Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
     sale.require_not_called_off()?;
-    let is_awaited = draw::of(draft, sale).is_some_and(|it| it.randomness.is_none());
-    field::require(sale.closed || !is_awaited, "/lost", "not_drawn")
+    if draft.now() < sale.opens_at {
+        return Err(Refusal::SaleNotOpen { opens_at: sale.opens_at });
+    }
+    Ok(())
 }
 
 /// Refuses with `sold_out` unless all units are available. A waitlist has no claim on them.

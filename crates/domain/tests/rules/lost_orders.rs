@@ -1,5 +1,7 @@
 //! Orders that a restore has lost, and that an admin enters again.
 
+use std::collections::BTreeSet;
+
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::row::Effect;
@@ -8,7 +10,6 @@ use firstcome_domain::product::Product;
 use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::Profile;
-use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Actor, Revision, View as _};
 use firstcome_testing::memory::Lookups as _;
 
@@ -102,6 +103,18 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
         let refusal = shop.refused(ADMIN, numbered(3, number));
         assert!(format!("{refusal:?}").contains(why), "{refusal:?}");
     }
+
+    // A mistaken entry gives the number up once it is canceled, unless it was paid.
+    shop.cancel(2);
+    shop.done(ADMIN, numbered(3, lost));
+    assert_eq!(lost.find(&shop.memory), Some(oid(3)));
+    assert_eq!(shop.row(2).number().unwrap().find(&shop.memory), Some(oid(2)));
+    shop.done(ADMIN, paid_outside(3));
+    shop.cancel(3);
+    shop.cancel(1);
+    for number in [lost, present] {
+        assert_eq!(shop.code(ADMIN, numbered(4, number)), "invalid_field");
+    }
 }
 
 #[test]
@@ -118,11 +131,28 @@ fn only_an_admin_of_a_restored_shop_enters_a_lost_order() {
 }
 
 #[test]
-fn a_lost_order_takes_nothing_from_an_awaited_draw_or_a_sale_that_was_called_off() {
-    let mut shop = Drop::collecting(Shop::empty(), 2, 4).shop;
-    let lost = || lost_order(1, 1, &[(PoolId::Sale(SALE), 1)]);
-    restore(&mut shop);
-    assert_eq!(shop.code(ADMIN, lost()), "invalid_field");
-    shop.done(ADMIN, call_off(SALE));
-    assert_eq!(shop.code(ADMIN, lost()), "sale_closed");
+fn a_draw_that_is_repeated_shares_out_only_what_lost_orders_have_left() {
+    let mut drop = Drop::collecting(Shop::empty(), 2, 4);
+    restore(&mut drop.shop);
+    assert_eq!(drop.shop.code(ADMIN, lost_order(1, 91, &[(S, 1)])), "sale_not_open");
+    drop.shop.now = MINUTE;
+    let if_version = drop.shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+    let offer = ProductSetStatus { id: PRODUCT, if_version, discontinued: false };
+    drop.shop.done(ADMIN, lost_order(1, 91, &[(S, 1)]));
+    for action in [Action::ProductSetStatus(offer), resume(SALE), RELEASE] {
+        drop.shop.done(ADMIN, action);
+    }
+
+    let mut drop = drop.throw();
+    while drop.shop.tick().0 {}
+    let buyers: BTreeSet<_> = drop.shop.memory.orders().map(|it| it.customer).collect();
+    assert_eq!((buyers.len(), drop.shop.units(S)), (2, [0, 2, 0]));
+    let units = drop.outcome().units;
+    assert_eq!(
+        [units.at_freeze, units.to_the_draw, units.to_others, units.past_entrants],
+        [2, 1, 1, 1]
+    );
+
+    drop.shop.done(ADMIN, call_off(SALE));
+    assert_eq!(drop.shop.code(ADMIN, lost_order(9, 92, &[(S, 1)])), "sale_closed");
 }

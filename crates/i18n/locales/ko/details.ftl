@@ -92,6 +92,5 @@ detail-would_end_places = 배송비와 통화가 다른 상품을 기다리는 �
 detail-no_such_transfer = 이 주문의 입금 기록 번호여야 합니다
 detail-before_the_order = 주문 접수 이후여야 합니다
 detail-never_restored = 복원하거나 복구한 상점에서만 사용할 수 있습니다. 일반 주문이라면 빼고 보내 주세요
-detail-not_drawn = 아직 추첨하지 않은 판매의 수량은 가져올 수 없습니다. 추첨을 진행하거나 판매를 먼저 종료해 주세요
-detail-not_lost = 상점에 이미 있는 주문의 번호입니다. 유실되지 않았거나 이미 다시 입력한 주문이므로 `firstcome order show NUMBER --staff`로 확인해 주세요
+detail-not_lost = 상점에 이미 있는 주문의 번호입니다. 유실되지 않았거나 이미 다시 입력한 주문입니다. 잘못 입력했다면 결제를 기록하기 전에 취소하고 다시 입력해 주세요
 detail-never_issued = 이 상점이 발급했을 수 없는 번호입니다. 오타가 없는지 확인해 주세요
