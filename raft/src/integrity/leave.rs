@@ -160,9 +160,12 @@ pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool
     } else {
         "there are fewer than three voters"
     };
-    tracing::warn!(
-        "this node does not repair itself, because {why_not}: see `firstcome manual runbook/damaged-data`"
-    );
+    let page = if record.kind == DamageKind::Conflict {
+        "`firstcome manual runbook/stale-data`"
+    } else {
+        "`firstcome manual runbook/damaged-data`"
+    };
+    tracing::warn!("this node does not repair itself, because {why_not}: see {page}");
     report(format!("{}; it does not repair itself, because {why_not}", record.reason)).await;
     false
 }
