@@ -72,8 +72,10 @@ async function aClickBeforeTheOpeningStillShowsTheBuyerAsLoggedIn({ cluster }) {
   await submit(page, "/login", { email: "ann@example.com", password: PASSWORD });
   await sees(page, "You are logged in");
   await page.check(`[value=${sale.variants[0].sale_id}]`);
-  await page.$eval("[data-opens]", (button) => button.removeAttribute("disabled"));
-  await page.click("[data-opens]");
+  await page.$eval("[data-opens]", (button) => {
+    button.disabled = false;
+    button.click();
+  });
   await sees(page, "The drop has not opened yet");
   await sees(page, "You are logged in");
   await page.close();

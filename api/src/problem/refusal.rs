@@ -203,7 +203,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
     }
 }
 
-const DRAW_ENTERED: &str = "Somebody has entered the draw, so neither the draw nor the time of the opening can be changed.";
+const DRAW_ENTERED: &str = "Somebody has entered the draw, so the draw cannot be changed, and its opening cannot be moved to an earlier time.";
 
 /// A reason why a customer cannot be erased yet: a machine-readable code, and a message.
 type Cause = (&'static str, &'static str);

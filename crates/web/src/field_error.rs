@@ -102,6 +102,10 @@ fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
         (_, _, Some(max)) if error.pointer.ends_with("/amount") => {
             text!(locale, "field-amount-range", max = max)
         }
+        (_, Some(min), Some(max)) if name.ends_with("_seconds") => {
+            let (min, max) = (locale.span(min), locale.span(max));
+            text!(locale, "console-field-duration-range", min = min, max = max)
+        }
         (_, Some(min), Some(max)) => text!(locale, "field-number-range", min = min, max = max),
         (_, Some(min), None) if name != "amount" => text!(locale, "field-number-least", min = min),
         _ => text!(locale, "field-out-of-range"),
@@ -175,6 +179,16 @@ fn by_code(locale: Locale, code: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_range_of_a_duration_has_units() {
+        let error = serde_json::json!({
+            "pointer": "/pay_within_seconds", "code": "out_of_range", "detail": "", "min": 60, "max": 1_209_600,
+        });
+        let message =
+            sentence(Locale::ENGLISH, "/console/settings", &serde_json::from_value(error).unwrap());
+        assert_eq!(message, "Enter a time from 1 minute to 14 days.");
+    }
 
     #[test]
     fn a_pointer_names_one_input() {

@@ -163,8 +163,7 @@ async fn retire(call: Call) -> Result<ApiResponse, Problem> {
     let mails = mails.await?;
     if users + mails > 0 {
         let detail = format!(
-            "The keys of {users} users are wrapped with version {number}, and {mails} mails are sealed \
-             with it."
+            "Version {number} still wraps the keys of users ({users}), or seals mails ({mails})."
         );
         let problem = Problem::new(Code::KeyVersionInUse).detail(detail);
         return Err(problem.member("users", users).member("mails", mails));

@@ -408,6 +408,7 @@ console-call-off-mixed = Unpaid orders with other items, which are canceled whol
 console-call-off-handed-over = Orders that you marked as handed over, and that are not refunded automatically: { $count }.
 console-call-off-listed = Handed over, and left for you to decide: { $count }.
 console-field-duration = Enter a time such as 15 minutes, 2 hours or 30 days.
+console-field-duration-range = Enter a time from { $min } to { $max }.
 console-entries-search-id = Customer id
 console-copy-link = Copy link
 console-copied = Copied

@@ -390,6 +390,7 @@ console-call-off-mixed = 다른 상품이 함께 있어 전체가 취소되는 �
 console-call-off-handed-over = 전달 완료로 표시되어 자동으로 환불되지 않는 주문: { $count }건.
 console-call-off-listed = 전달 완료되어 직접 결정해야 하는 주문: { $count }건.
 console-field-duration = 15분, 2시간, 30일처럼 입력하세요.
+console-field-duration-range = { $min }부터 { $max }까지의 시간을 입력하세요.
 console-entries-search-id = 고객 ID
 console-copy-link = 링크 복사
 console-copied = 복사됨
