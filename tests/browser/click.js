@@ -81,8 +81,26 @@ async function aClickBeforeTheOpeningStillShowsTheBuyerAsLoggedIn({ cluster }) {
   await page.close();
 }
 
+// A cache can give a buyer the same copy of a page twice, and with it the same key in its form.
+async function aSecondPurchaseFromTheSameCachedPageIsANewOrder({ cluster }) {
+  const sale = await cluster.sale("Brass bell", 2, { per_customer_limit: 2 });
+  const page = await visitor(cluster.nodes[0], { viewport: PHONE_390 });
+  await page.goto(`/login?next=/sales/${sale.id}`);
+  await submit(page, "/login", { email: "ann@example.com", password: PASSWORD });
+  const body = await (await page.goto(`/sales/${sale.id}`)).text();
+  await page.route(`**/sales/${sale.id}`, (route) => route.fulfill({ contentType: "text/html; charset=utf-8", body }));
+  for (let round = 0; round < 2; round++) {
+    await page.goto(`/sales/${sale.id}`);
+    await submit(page, "/orders");
+    await sees(page, "Reserved for you");
+    await cluster.api(`POST admin/orders/${pathOf(page).split("/")[2]}/settlements`, {});
+  }
+  await page.close();
+}
+
 module.exports = [
   oneClickEntersTheDrawThroughTheSignUp,
   aRefusedPurchaseComesBackAsTheFormAfterTheLogin,
   aClickBeforeTheOpeningStillShowsTheBuyerAsLoggedIn,
+  aSecondPurchaseFromTheSameCachedPageIsANewOrder,
 ];

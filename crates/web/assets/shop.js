@@ -239,7 +239,8 @@ async function order(form) {
   const body = new URLSearchParams(new FormData(form));
   // A reload meanwhile brings a form with a new key.
   const pending = `key:${body.get("target")}`;
-  body.set("key", (memory[pending] ??= body.get("key")));
+  // A cached page has the same key each time it is loaded.
+  body.set("key", (memory[pending] ??= `${body.get("key")}-${Math.round(performance.timeOrigin)}`));
   for (let tries = 1; ; tries++) {
     try {
       const answer = await fetchExpecting(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
