@@ -175,6 +175,18 @@ pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
     }
 }
 
+/// Marks the products of another shop's layout that cost nothing, because such shops also write 0 for a
+/// price that is missing.
+pub(super) fn mark_free(table: &Table, families: &mut [Family]) {
+    let title = table.header.title("regular_price").or_else(|| table.header.title("price"));
+    for family in families {
+        let free = family.entries().filter(|it| it.price.is_some_and(|price| price.amount == 0));
+        let found: Vec<_> =
+            free.map(|it| (it.line, Note::Free, title.unwrap_or_default().to_owned())).collect();
+        family.doubts.extend(found);
+    }
+}
+
 fn is_about_availability(title: &str) -> bool {
     title.to_lowercase().starts_with("available")
 }

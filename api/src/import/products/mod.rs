@@ -104,6 +104,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         }
         if rows.level() >= Level::SECOND && table.layout >= SHOPIFY {
             doubts::mark_unavailable(&table, &mut families);
+            doubts::mark_free(&table, &mut families);
         }
         for family in &mut families {
             family.has_unclear_status = reader.unclear_status.contains(&family.head.line);

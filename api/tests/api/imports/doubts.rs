@@ -70,6 +70,11 @@ async fn an_empty_or_zero_price_is_noted_in_the_report() {
             "sale_price [4]",
         ),
         ("name,price,stock\nFlyer,0,9", "Flyer 0 9 listed", "free [2]"),
+        (
+            "ID,Type,SKU,Name,Published,Stock,Regular price\n1,simple,W1,Cap,1,5,0",
+            "Cap 0 5 draft",
+            "free [2]",
+        ),
         ("Name,price,stock,Retail price\nLamp,0,3,20", "Lamp 0 3 draft", "may_price [2]|free [2]"),
         ("Name,price,stock,MSRP\nLamp,15,3,20", "Lamp 1500 3 listed", "other_price [2]"),
         (
