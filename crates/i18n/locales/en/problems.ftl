@@ -131,7 +131,7 @@ problem-price_changed-title = Price changed
 problem-price_changed-detail = The total differs from expected_total. Check total and order again.
 
 problem-currency_mixed-title = Mixed currencies
-problem-currency_mixed-detail = All lines of an order must have the same currency.
+problem-currency_mixed-detail = All lines of an order, and its shipping fee, must have the same currency.
 
 problem-currency_fixed-title = Currency cannot change
 problem-currency_fixed-detail = A product keeps the currency it was created with.

@@ -128,7 +128,7 @@ problem-price_changed-title = 가격 변경
 problem-price_changed-detail = 총액이 expected_total과 다릅니다. total을 확인하고 다시 주문하세요.
 
 problem-currency_mixed-title = 통화 혼합
-problem-currency_mixed-detail = 한 주문의 모든 항목은 통화가 같아야 합니다.
+problem-currency_mixed-detail = 한 주문의 모든 항목과 배송비는 통화가 같아야 합니다.
 
 problem-currency_fixed-title = 통화 변경 불가
 problem-currency_fixed-detail = 상품의 통화는 만들 때 정해집니다.
