@@ -1030,6 +1030,7 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         let order = codec::decode_versioned(&stored.2, "an order").expect("an order");
         let (mailed, entry, promises) = samples::level_6_order_rows(order);
         records.rows.extend([record(&mailed), record(&entry), record(&promises)]);
+        records.rows.extend([record(&samples::extension_walk()), record(&samples::kept_number())]);
     })?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {
