@@ -4,21 +4,26 @@ use std::fmt::Write as _;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use firstcome_domain::View as _;
+use firstcome_domain::command::{ExtensionTarget, OrderExtend};
+use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::kernel::row::LiveRows;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
 use firstcome_domain::registry::TABLES;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Revision;
+use firstcome_domain::{Action, OrderId, View as _};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use firstcome_storage::{DataDir, Log, State, StateOptions};
+use firstcome_testing::fixture;
 use firstcome_testing::memory::Memory;
 
 use crate::apply::{Store, decide_in, same_rows};
 use crate::contents::{Contents, contents};
 use crate::shop::{
-    LOG, STATE, Stream, committed, create_product, customer, identity, meta, product, sale,
+    LOG, STATE, Stream, buy, by_staff, committed, create_product, create_sale, customer, identity,
+    meta, product, sale, tick,
 };
 use crate::snapshot::copy_to;
 
@@ -287,8 +292,10 @@ fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
         }
         let before = contents(&store.state);
         assert!(before.count::<Order>() > 50);
-        // The stream has no transfers.
-        for table in TABLES.iter().filter(|it| it.live != LiveRows::None && it.name != "reminders")
+        // The stream has no transfers, and no sale large enough for the test below.
+        let absent = ["reminders", "extension_walks"];
+        for table in
+            TABLES.iter().filter(|it| it.live != LiveRows::None && !absent.contains(&it.name))
         {
             assert!(before.rows.iter().any(|(of, ..)| *of == table.table), "{}", table.name);
         }
@@ -315,5 +322,36 @@ fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
             drop((state, log, dir));
             assert_eq!(crate::inspect::inspect(&disk).unwrap().check().unwrap(), vec![]);
         }
+    }
+}
+
+#[test]
+fn the_extension_of_a_large_sale_goes_on_after_a_restart_and_a_snapshot() {
+    let (target, more) = (ExtensionTarget::Sale(sale(1)), ExtensionLength::Add(60_000));
+    let commands = fixture::raises(Level::SIXTH)
+        .map(by_staff)
+        .chain([create_product(1, 300), create_sale(1, 1, 300, 1)])
+        .chain((0..300).map(|n| buy(n, n, PoolId::Sale(sale(1)), 1, None)))
+        .chain([by_staff(Action::OrderExtend(OrderExtend { target, more }))]);
+    let (store, mut revision) = (Store::new(), 0);
+    for command in commands {
+        revision += 1;
+        store.apply(&committed(revision, 10, Some(command)));
+    }
+    store.state.checkpoint().unwrap();
+    let receiver = Store::new();
+    copy_to(&store.state, &receiver.state);
+
+    for store in [store.reopened(), receiver] {
+        let extended = |view: &ReadView| {
+            view.rows::<Order>(OrderId::new(0), 300)
+                .iter()
+                .filter(|it| it.extended.is_some())
+                .count()
+        };
+        assert_eq!(store.state.read(extended).unwrap(), 256);
+        store.apply(&committed(revision + 1, 20, Some(tick())));
+        store.apply(&committed(revision + 2, 30, Some(tick())));
+        assert_eq!(store.state.read(extended).unwrap(), 300);
     }
 }
