@@ -61,15 +61,6 @@ impl Call {
         ApiResponse::json(self.route, &page).map(|answer| answer.at(revision))
     }
 
-    /// Builds the JSON response for a list that has only one page.
-    pub(crate) fn whole_list<T: Serialize>(
-        &self,
-        items: &[T],
-        revision: Revision,
-    ) -> Result<ApiResponse, Problem> {
-        self.shown(&ListBody { object: "list", data: items, next_cursor: None }, revision)
-    }
-
     /// Builds the JSON response for one object that was read at `revision`.
     pub(crate) fn shown<T: Serialize>(
         &self,

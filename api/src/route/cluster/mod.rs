@@ -120,7 +120,11 @@ async fn status(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Responds with a page of the in-memory list `all`. Without a `limit` in the request, the page has
 /// all remaining items.
-fn short_list(call: &Call, all: &[impl Serialize], revision: u64) -> Result<ApiResponse, Problem> {
+pub(super) fn short_list(
+    call: &Call,
+    all: &[impl Serialize],
+    revision: u64,
+) -> Result<ApiResponse, Problem> {
     let page: PageRequest<u64> = call.page_of(ListName::new(call.route.operation.name), &[])?;
     let limit = if call.query.get("limit").is_some() { page.limit } else { all.len() };
     let mut rest = (0_u64..).zip(all).skip_while(|(at, _)| Some(*at) <= page.after);

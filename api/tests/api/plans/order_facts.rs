@@ -38,6 +38,9 @@ async fn an_order_lists_its_actions_and_keeps_its_times() {
         &shop.get("/v1/admin/awaited-transfers").await,
         &json!({ "data": [{ "id": order["id"] }] }),
     );
+    let unreadable =
+        shop.site.get("/v1/admin/awaited-transfers?limit=ten").token(&shop.site.admin());
+    assert_eq!(unreadable.send().await.json()["errors"][0]["pointer"], "/query/limit");
     shop.act(ORDERS, &order, "/settlements", json!({})).await.is(201);
     let paid = json!([
         "set_address",
