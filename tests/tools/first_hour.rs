@@ -37,8 +37,9 @@ fn a_newcomer_buys_from_the_shop_of_the_demo_in_six_steps() {
 fn follow(page: &str) -> usize {
     let _ports = PORTS.lock().unwrap_or_else(PoisonError::into_inner);
     for port in [7400, 8081, 8082, 8083, 9091, 9092, 9093] {
-        let is_free = TcpListener::bind(("127.0.0.1", port)).is_ok();
-        assert!(is_free, "the page uses port {port}: stop what listens there");
+        // The nodes of the other page's cluster end a moment after their supervisor.
+        let what = format!("port {port}, which the page uses, is free");
+        until(&what, || TcpListener::bind(("127.0.0.1", port)).map(drop).ok());
     }
     require("curl --version", "curl");
     let here = tempfile::tempdir().expect("a directory");
