@@ -16,12 +16,18 @@ use crate::support::process::{OWN, code, run, stderr};
 pub(crate) const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
 /// Retries an order with its key, through every node in turn, until the response is definite.
+#[expect(clippy::print_stderr, reason = "a failing test must show what the nodes answered")]
 pub(crate) fn retry(cluster: &Cluster, token: &str, key: &str, body: &str) -> Response {
     let mut turn = 0;
     until("a definite response", || {
         turn += 1;
         let ask = Request::post("/v1/orders", body).by(token).key(key);
-        ask.send(cluster.api(turn % 3)).ok().filter(|answer| answer.status < 500)
+        let answer = ask.send(cluster.api(turn % 3));
+        // The harness shows this only if the test fails. Every 50th turn goes to another node.
+        if turn % 50 == 0 {
+            eprintln!("node {} still answers {answer:?}", turn % 3);
+        }
+        answer.ok().filter(|answer| answer.status < 500)
     })
 }
 
