@@ -23,7 +23,7 @@ pub(crate) fn retry(cluster: &Cluster, token: &str, key: &str, body: &str) -> Re
         turn += 1;
         let ask = Request::post("/v1/orders", body).by(token).key(key);
         let answer = ask.send(cluster.api(turn % 3));
-        // The harness shows this only if the test fails. Every 50th turn goes to another node.
+        // The harness shows this only if the test fails. 50 is no multiple of 3, so all nodes appear.
         if turn % 50 == 0 {
             eprintln!("node {} still answers {answer:?}", turn % 3);
         }

@@ -175,8 +175,8 @@ pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
     }
 }
 
-/// Marks the products of another shop's layout that cost nothing, because such shops also write 0 for a
-/// price that is missing.
+/// Adds a doubt to each product that costs 0 in another shop's export, so that it is imported as a draft
+/// instead of being given away.
 pub(super) fn mark_free(table: &Table, families: &mut [Family]) {
     let title = table.header.title("regular_price").or_else(|| table.header.title("price"));
     for family in families {

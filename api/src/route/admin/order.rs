@@ -44,7 +44,8 @@ routes! {
 
     with { tag: "staff: orders", permission: OrdersCreate, budget: Admin, ..PLACE_ORDER }
 
-    /// Places an order for a customer, by the same rules as their own unless it is `lost`.
+    /// Places an order for a customer, by the same rules as their own. With `lost`, an admin instead
+    /// enters an order again that a restore has lost.
     create_order_for => create;
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }

@@ -16,7 +16,8 @@ use crate::problem::{Code, Problem};
 use crate::route::account::credentials::read_email;
 use crate::route::shop::order::order_command;
 
-/// Proposes the order in the request's body.
+/// Reads the order that staff have sent for a customer, and proposes it to the cluster: as an ordinary
+/// order, or as a lost one if the request has `lost`.
 pub(super) async fn propose(call: &Call) -> Result<Reply, Problem> {
     let body: NewOrderFor = call.json()?;
     if body.lost {
@@ -30,6 +31,7 @@ pub(super) async fn propose(call: &Call) -> Result<Reply, Problem> {
     call.propose_sealed(|| Ok(Action::OrderCreateFor(command(call, named(call, &body)?)?))).await
 }
 
+/// Proposes a lost order, together with a new account if its buyer's e-mail address has none.
 async fn propose_lost(call: &Call, body: &NewOrderFor) -> Result<Reply, Problem> {
     // The rules check this too, but only after the lookups below have shown who has an account.
     if !call.caller()?.may(Permission::ClusterAdmin) {
@@ -99,7 +101,8 @@ fn named(call: &Call, body: &NewOrderFor) -> Result<Customer, Problem> {
     Customer::named(call, ("customer_id", id), body.issuer.as_deref(), subject)
 }
 
-/// Builds the order in the request's body for `customer`, with its address sealed for them.
+/// Converts the request's body into the command that places the order for `customer`. The delivery
+/// address is encrypted with that customer's key.
 fn command(call: &Call, customer: Customer) -> Result<OrderCreateFor, Problem> {
     let NewOrderFor {
         lines, address_id, address, address_later, expected_total, access_code, ..
