@@ -41,10 +41,12 @@ async function apiViewerSendsARequest({ cluster }) {
 }
 
 run(async () => {
+  const screenshots = process.argv[2];
+  assert(screenshots, "name a folder for the screenshots");
   const cluster = await Cluster.start(SETTINGS + (await providers.settings()));
   // Several browsers share each session, so none of them should have to renew it.
   firstcome(`settings set access_token_seconds=3600 --url ${cluster.nodes[0].url}`);
-  const world = { cluster, sessions: {}, paths: {}, screenshots: process.argv[2] };
+  const world = { cluster, sessions: {}, paths: {}, screenshots };
   for (const step of [
     ...buyer,
     ...click,
