@@ -38,6 +38,7 @@ pub mod row;
 pub mod short_hold;
 mod staff_refund;
 pub mod statement;
+mod supply;
 mod take_back;
 pub mod tax;
 pub(crate) mod timer;

@@ -1,11 +1,10 @@
 //! Entering an order again that a restore has lost.
 //!
 //! Its buyer was served once already, so nothing that admits buyers applies: the shop may be closed, the
-//! sale paused or over, and others may be waiting, even for a draw. The stock and the limit per customer still apply. The
-//! buyer gets no mail, because staff go on to record what was paid. The order can keep its old number,
-//! which also keeps it from being entered twice.
+//! sale paused or over, and others may be waiting, even for a draw. The stock and the limit per customer
+//! still apply. The buyer gets no mail, because staff go on to record what was paid. The order can keep
+//! its old number, which also keeps it from being entered twice.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::command::{LostAccount, OrderCreateFor, OrderReenter};
@@ -13,6 +12,7 @@ use super::create::{self, ResolvedLine, check_customer, require_active};
 use super::number::{KeptNumber, OrderNumber};
 use super::place::place;
 use super::row::{Order, Status};
+use super::supply::{self, Supply, Waitlist};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::field;
@@ -27,8 +27,7 @@ use crate::person::limit::Buyer;
 use crate::restore::{RestorePoint, Restored, StaleData};
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
-use crate::stock::movements::{Cause, pool_of, transfer};
-use crate::stock::row::{PoolId, Reason};
+use crate::stock::row::PoolId;
 use crate::user::row::{Account, User, UserExtra};
 use crate::user::rules as users;
 
@@ -77,12 +76,11 @@ impl Rule for OrderReenter {
             }
         }
         check_customer(draft, Buyer { id: customer, claim: command.pass.claim }, None, &sales)?;
-        require_units(draft, &wanted)?;
+        supply::require_available(draft, wanted.iter().map(supply_of), Waitlist::Ignored)?;
 
         let placement = create::prepare(draft, customer, command, &wanted, address, terms)?;
-        for line in wanted.iter().filter(|line| source_of(line) != line.pool) {
-            let (pools, cause) = ((source_of(line), line.pool), Cause::order(command.id));
-            transfer(draft, pools, Reason::Allot, line.quantity.into(), cause);
+        for line in &wanted {
+            supply_of(line).allot(draft, command.id);
         }
         if let Some(LostAccount { data_key, account, mailbox }) = self.account.as_deref() {
             let extra = UserExtra { mailbox: Some(*mailbox), ..UserExtra::default() };
@@ -136,24 +134,6 @@ fn require_could_sell(draft: &Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Refuses with `sold_out` unless all units are available. A waitlist has no claim on them.
-fn require_units(draft: &mut Draft<'_>, wanted: &[ResolvedLine]) -> Result<(), Refusal> {
-    let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
-    for line in wanted {
-        let need = needs.entry(source_of(line)).or_default();
-        *need = need.saturating_add(line.quantity.into());
-    }
-    for (pool, need) in needs {
-        let available = pool_of(draft, pool).balances.available;
-        if available < need {
-            return Err(Refusal::SoldOut { pool, available: Some(available), waitlist: false });
-        }
-    }
-    Ok(())
-}
-
-/// Returns the pool that has a line's units. A closed sale has returned them to its product.
-fn source_of(line: &ResolvedLine) -> PoolId {
-    let is_closed = line.sale.as_ref().is_some_and(|sale| sale.closed);
-    if is_closed { PoolId::Product(line.product.id) } else { line.pool }
+fn supply_of(line: &ResolvedLine) -> Supply {
+    Supply::new(line.pool, line.quantity, &line.product, line.sale.as_deref())
 }

@@ -6,7 +6,6 @@
 //!
 //! The sale may be over by then: its units are taken back from the product's general stock, where they went.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::command::{OrderReinstate, RequestedLine};
@@ -15,6 +14,7 @@ use super::lifecycle::{amend, done, load, require_status};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, Order, Source, Status};
 use super::short_hold::Start;
+use super::supply::{self, Supply, Waitlist};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::report::places;
@@ -35,8 +35,7 @@ use crate::person::limit::Buyer;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
-use crate::stock::movements::{Cause, pool_of, transfer};
-use crate::stock::row::{PoolId, Reason};
+use crate::stock::row::PoolId;
 
 impl Rule for OrderReinstate {
     const SINCE: Level = Level::SECOND;
@@ -157,16 +156,7 @@ pub(crate) fn place_again(
     for (line, offer) in lines.iter_mut().zip(offers) {
         // If the order was paid before it was canceled, its units count as given back.
         line.extra.refunded_quantity = 0;
-        let source = source_of(line, offer);
-        if source != line.pool {
-            transfer(
-                draft,
-                (source, line.pool),
-                Reason::Allot,
-                line.quantity.into(),
-                Cause::order(id),
-            );
-        }
+        supply_of(line, offer).allot(draft, id);
         if ended.is_from_level_1() {
             // Orders of level 1 store no terms.
             line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
@@ -228,14 +218,8 @@ pub(crate) fn touches(expired: &Order) -> Vec<Touch> {
     touches
 }
 
-/// Returns the pool to take a reinstated line's units from: its own pool, or the product's if the
-/// sale has closed.
-fn source_of(line: &Line, (product, sale): &Offer) -> PoolId {
-    if sale.as_ref().is_some_and(|sale| sale.closed) {
-        PoolId::Product(product.id)
-    } else {
-        line.pool
-    }
+fn supply_of(line: &Line, (product, sale): &Offer) -> Supply {
+    Supply::new(line.pool, line.quantity, product, sale.as_deref())
 }
 
 /// Refuses to reinstate `expired` if it would fail the checks of a new order, such as the
@@ -252,22 +236,6 @@ fn check(draft: &mut Draft<'_>, expired: &Order, offers: &[Offer]) -> Result<(),
     let limit = draft.settings().max_pending_orders;
     check_customer(draft, Buyer { id: expired.customer, claim: None }, Some(limit), &sales)?;
     uses::require_left(draft, expired.extra.access_code)?;
-    let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
-    for (line, offer) in lines() {
-        let need = needs.entry(source_of(line, offer)).or_default();
-        *need = need.saturating_add(line.quantity.into());
-    }
-    for (pool, need) in needs {
-        let row = pool_of(draft, pool);
-        // Available units are reserved while the pool has a waitlist.
-        let available = if row.waiting > 0 { 0 } else { row.balances.available };
-        if available < need {
-            return Err(Refusal::SoldOut {
-                pool,
-                available: Some(available),
-                waitlist: row.waiting > 0,
-            });
-        }
-    }
-    Ok(())
+    let supplies = lines().map(|(line, offer)| supply_of(line, offer));
+    supply::require_available(draft, supplies, Waitlist::ComesFirst)
 }
