@@ -3,6 +3,7 @@
 use std::fs::{File, OpenOptions};
 use std::hash::{BuildHasher as _, RandomState};
 use std::net::TcpListener;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::{LazyLock, Mutex};
@@ -21,6 +22,8 @@ const POLL_PAUSE: Duration = Duration::from_millis(25);
 /// while the node is down, and below the range in which `demo` and `bench` pick theirs.
 const PORTS: std::ops::Range<u64> = 10_000..15_000;
 const NODES: usize = 3;
+/// How much of each node's log a failed test shows.
+const LOG_LINES_SHOWN: usize = 60;
 
 pub(crate) struct Node {
     name: String,
@@ -152,6 +155,9 @@ impl Cluster {
             .args(node.forms_cluster.then_some("--bootstrap"))
             .args(["--stop-with-parent", "--node", &node.name])
             .args(&node.extra)
+            // If the tests run in the background and their shell exits, their process group is orphaned,
+            // and the kernel ends its paused members with SIGHUP. A node's own group is not affected.
+            .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(log)
@@ -272,6 +278,29 @@ impl Cluster {
             let hashes = nodes.map(|node| node["hash"].as_str().map(ToOwned::to_owned));
             hashes.collect::<Option<Vec<_>>>().filter(|hashes| hashes.len() == NODES)
         })
+    }
+}
+
+impl Drop for Cluster {
+    /// If the test has failed, prints the state of each node's process and the end of its log, which is
+    /// about to be deleted.
+    #[expect(clippy::print_stderr, reason = "a rare failure must leave evidence")]
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            return;
+        }
+        for node in &mut self.nodes {
+            let state = match node.process.as_mut().map(|process| process.0.try_wait()) {
+                None => "stopped by the test".to_owned(),
+                Some(Ok(None)) => "running".to_owned(),
+                Some(Ok(Some(status))) => status.to_string(),
+                Some(Err(error)) => error.to_string(),
+            };
+            let log = std::fs::read_to_string(&node.log).unwrap_or_default();
+            let lines: Vec<&str> = log.lines().collect();
+            let end = lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..].join("\n");
+            eprintln!("--- {} ({state}) ---\n{end}", node.name);
+        }
     }
 }
 
