@@ -55,6 +55,7 @@ mod recover;
 mod rehearse;
 mod repair;
 mod restore;
+mod retries;
 mod runbook;
 mod saved_files;
 mod second_factor;

@@ -64,7 +64,7 @@ impl Shop {
     }
 
     /// Ten lamps at 12.50EUR.
-    fn lamp(&self) -> String {
+    pub(crate) fn lamp(&self) -> String {
         self.field("product create --name Lamp --price 12.50EUR --stock 10", "id")
     }
 
@@ -77,7 +77,7 @@ impl Shop {
     }
 
     /// The available and the scrapped units of a product.
-    fn stock(&self, product: &str) -> Value {
+    pub(crate) fn stock(&self, product: &str) -> Value {
         let stock = &self.json(&format!("product show {product}"))["stock"];
         json!([stock["available"], stock["scrapped"]])
     }

@@ -4,7 +4,7 @@ use clap::Subcommand;
 use firstcome_api_types::list::List;
 use firstcome_api_types::message::{MessageAudience, MessageBody, MessageTest, NewMessage};
 use firstcome_api_types::op;
-use firstcome_domain::{Role, SaleId};
+use firstcome_domain::SaleId;
 use firstcome_terminal::client::{Paging, Remote, next_page, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, cells, object, table_of};
@@ -81,8 +81,9 @@ fn audience(text: &str) -> Result<MessageAudience, &'static str> {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let key = if let Verb::Send { key, .. } = &args.verb { key.as_deref() } else { None };
     // Counting reads every order.
-    let client = args.remote.client(Role::Admin)?.with_min_timeout(TOTALS_TIME);
+    let client = args.remote.client_for_retries(key)?.with_min_timeout(TOTALS_TIME);
     let is_sale = |id: &str| id.starts_with(SaleId::PREFIX);
     let call = match args.verb {
         Verb::Send { id, to, letter: Letter { title, text }, key } => {

@@ -240,6 +240,9 @@ enum Verb {
         /// New end of the hold: 2026-12-04T10:00 in the shop's time zone, with an offset, or +2h.
         #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
+        /// Idempotency key; a retry with the same key never adds the time twice.
+        #[arg(long)]
+        key: Option<String>,
     },
     /// Staff: place an expired order again, as a new one, if its units are free.
     Reinstate {
@@ -323,13 +326,14 @@ impl Verb {
         }
     }
 
-    /// Checks whether this is a staff command with an idempotency key that the user supplied.
-    const fn has_key_of_staff(&self) -> bool {
+    /// Returns the idempotency key that the user supplied, if this is a staff command.
+    fn key_of_staff(&self) -> Option<&str> {
         match self {
-            Self::Create(order) => order.is_for_another() && order.key.is_some(),
-            Self::Refund(refund) => refund.key.is_some(),
-            Self::Transfer(transfer) => transfer.key.is_some(),
-            _ => false,
+            Self::Create(order) if order.is_for_another() => order.key.as_deref(),
+            Self::Refund(refund) => refund.key.as_deref(),
+            Self::Transfer(transfer) => transfer.key.as_deref(),
+            Self::Extend { key, .. } => key.as_deref(),
+            _ => None,
         }
     }
 
@@ -345,13 +349,13 @@ impl Verb {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let own_order = args.verb.own_order();
-    let is_own = own_order.is_some();
+    let (is_own, key) = (own_order.is_some(), args.verb.key_of_staff());
     let client = match own_order {
         Some(order) => args.remote.client_of_buyer(op::get_any_order(order.as_str())).await?,
         None if matches!(args.verb, Verb::WithdrawWithCode(_)) => {
             args.remote.anonymous_client(None)?
         }
-        None if args.verb.has_key_of_staff() => args.remote.client_for_retries()?,
+        None if key.is_some() => args.remote.client_for_retries(key)?,
         None => args.remote.client(args.verb.role())?,
     };
     let id_of = async |order: &OrderName| {
@@ -447,8 +451,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Reveal { id, reason } => {
             op::reveal_order(id.as_str(), &RevealRequest { reason }).call
         }
-        Verb::Extend { id, add, pay_by } => {
-            op::extend_order(id.as_str(), &extension(&client, add, pay_by, format).await?).call
+        Verb::Extend { id, add, pay_by, key } => {
+            let body = extension(&client, add, pay_by, format).await?;
+            op::extend_order(id.as_str(), &body).key_if_any(key).call
         }
         Verb::Ship { id, tracking_no, carrier } => {
             op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call

@@ -10,7 +10,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange, ProductStatus};
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::{Options, ProductVariantBody, options_text};
-use firstcome_domain::Role;
 use firstcome_terminal::client::{Paging, Remote, page_table, show};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{Format, cells, object, object_with_table};
@@ -83,11 +82,15 @@ enum Verb {
         /// Reason, recorded in the ledger.
         #[arg(long)]
         reason: String,
+        /// Idempotency key; a retry with the same key never changes the stock twice.
+        #[arg(long)]
+        key: Option<String>,
     },
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Admin)?;
+    let key = if let Verb::Restock { key, .. } = &args.verb { key.as_deref() } else { None };
+    let client = args.remote.client_for_retries(key)?;
     match args.verb {
         Verb::Create(product) => product.run(&client, format).await,
         Verb::List { withdrawn, sku, paging } => {
@@ -114,10 +117,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             show(&client, op::update_product(&id, &body).if_match(etag), format, done).await
         }
-        Verb::Restock { id, delta, reason } => {
+        Verb::Restock { id, delta, reason, key } => {
             let body = StockChange { delta, reason, scrap: false };
-
-            show(&client, op::adjust_product_stock(&id, &body), format, object).await
+            show(&client, op::adjust_product_stock(&id, &body).key_if_any(key), format, object)
+                .await
         }
     }
 }

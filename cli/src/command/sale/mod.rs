@@ -223,6 +223,9 @@ enum Verb {
         /// New end of the holds, such as 2026-12-04T10:00; those that last longer stay as they are.
         #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
+        /// Idempotency key; a retry with the same key never adds the time twice.
+        #[arg(long)]
+        key: Option<String>,
     },
     /// Close a sale for good; unsold units return to the product.
     Close {
@@ -241,6 +244,9 @@ enum Verb {
         /// Reason, recorded in the ledger.
         #[arg(long)]
         reason: String,
+        /// Idempotency key; a retry with the same key never changes the stock twice.
+        #[arg(long)]
+        key: Option<String>,
     },
     /// Move units between a sale and its product's general stock.
     Allot {
@@ -253,12 +259,21 @@ enum Verb {
         /// Reason, recorded in the ledger.
         #[arg(long)]
         reason: String,
+        /// Idempotency key; a retry with the same key never moves the units twice.
+        #[arg(long)]
+        key: Option<String>,
     },
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let role = if matches!(args.verb, Verb::Remind(_)) { Role::Customer } else { Role::Admin };
-    let client = args.remote.client(role)?;
+    let client = match &args.verb {
+        Verb::Remind(_) => args.remote.client(Role::Customer)?,
+        Verb::AccessCodes { key, .. }
+        | Verb::Extend { key, .. }
+        | Verb::Restock { key, .. }
+        | Verb::Allot { key, .. } => args.remote.client_for_retries(key.as_deref())?,
+        _ => args.remote.client(Role::Admin)?,
+    };
     match args.verb {
         Verb::Create(sale) => Box::pin(sale.run(&client, format)).await,
         Verb::List { state, paging } => {
@@ -311,18 +326,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::TestCheckout { id, order } => test_checkout::run(client, &id, order, format).await,
         Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,
-        Verb::Extend { id, add, pay_by } => {
+        Verb::Extend { id, add, pay_by, key } => {
             let body = extension(&client, add, pay_by, format).await?;
-            show(&client, op::extend_sale_orders(&id, &body), format, extended).await
+            show(&client, op::extend_sale_orders(&id, &body).key_if_any(key), format, extended)
+                .await
         }
         Verb::Close { id } => show(&client, op::close_sale(&id), format, shown).await,
-        Verb::Restock { id, delta, reason } => {
+        Verb::Restock { id, delta, reason, key } => {
             let body = StockChange { delta, reason, scrap: false };
-            show(&client, op::adjust_sale_stock(&id, &body), format, shown).await
+            show(&client, op::adjust_sale_stock(&id, &body).key_if_any(key), format, shown).await
         }
-        Verb::Allot { id, delta, reason } => {
+        Verb::Allot { id, delta, reason, key } => {
             let body = AllotmentChange { delta, from: AllotFrom::General, reason: Some(reason) };
-            show(&client, op::allot_units(&id, &body), format, shown).await
+            show(&client, op::allot_units(&id, &body).key_if_any(key), format, shown).await
         }
     }
 }

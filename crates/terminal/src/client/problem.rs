@@ -13,9 +13,7 @@ use crate::output;
 /// request may have been executed, and otherwise `Refused`.
 pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
     let (Ok(problem), Some(fields)) = (ProblemBody::deserialize(body), body.as_object()) else {
-        // It may be a whole page of a proxy.
-        let body = body.to_string();
-        return ExitError::new(Exit::Refused, format!("the node answered {status} {body:.500}"));
+        return ExitError::new(Exit::Refused, without_problem(status, body));
     };
     let maybe = problem.may_have_executed();
     let exit = if maybe { Exit::Unknown } else { Exit::Refused };
@@ -56,4 +54,18 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
         text.push_str("\n  it may have been executed: check, then retry");
     }
     ExitError { exit, message: text }
+}
+
+/// Describes an error response that is not a problem document, as when a proxy sends its own page.
+fn without_problem(status: StatusCode, body: &Value) -> String {
+    if status == StatusCode::PAYLOAD_TOO_LARGE {
+        format!(
+            "a proxy in front of the node answered {status}: raise its limit for request bodies \
+             (`client_max_body_size` in nginx), or reach a node directly with --url"
+        )
+    } else if body.as_str().is_some_and(|text| text.trim_start().starts_with('<')) {
+        format!("the answer was {status} with a web page: check --url, and the log of your proxy")
+    } else {
+        format!("the node answered {status} {:.500}", body.to_string())
+    }
 }

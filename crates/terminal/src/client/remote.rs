@@ -161,10 +161,10 @@ impl Remote {
         self.endpoint().client_of(&[node_url(&shop)?], None)
     }
 
-    /// Returns a staff client for requests with an idempotency key. Such keys are scoped to their
-    /// user, so a generated token has a fixed user id, unless `--subject` names another.
-    pub fn client_for_retries(&self) -> anyhow::Result<Client> {
-        self.client_as(RETRYING_STAFF, Role::Admin)
+    /// Returns an admin client for a command that takes `--key`. Idempotency keys are scoped to their
+    /// user, so with a `key`, a generated token has a fixed user id, unless `--subject` names another.
+    pub fn client_for_retries(&self, key: Option<&str>) -> anyhow::Result<Client> {
+        self.client_as(if key.is_some() { RETRYING_STAFF } else { fresh_user() }, Role::Admin)
     }
 
     fn client_as(&self, user: UserId, role: Role) -> anyhow::Result<Client> {

@@ -111,7 +111,14 @@ impl Response {
     /// Converts an unsuccessful response to a CLI error, adding any `Retry-After` and hints about
     /// common causes.
     pub fn refusal(&self) -> ExitError {
-        let mut stop = refusal(self.status, &self.body);
+        // A proxy may have passed the request on before it gave up waiting for the node.
+        let mut stop = if self.status.is_server_error()
+            && ProblemBody::deserialize(&self.body).is_err()
+        {
+            lost(self.is_write, &format!("a proxy answered {} instead of the node", self.status))
+        } else {
+            refusal(self.status, &self.body)
+        };
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
             stop.message.push_str(&format!("\n  Retry-After: {seconds} s"));
         }
