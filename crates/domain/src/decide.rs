@@ -24,7 +24,7 @@ use crate::kernel::value::{LINE_QUANTITY_MAX, Millis, Revision, Stamp};
 use crate::kernel::version::Level;
 use crate::keyring::rules as keyring;
 use crate::mailing::notices;
-use crate::order::{create, precondition, unpaid};
+use crate::order::{create, precondition, reenter, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
 use crate::payment::{calls, elsewhere, events as payment_events, transfer};
 use crate::permission::Needs;
@@ -393,6 +393,7 @@ fn end(
     transfer::follow(&mut draft);
     payment_events::follow(&mut draft);
     revenue::follow(&mut draft);
+    reenter::drop_mails_of_mistakes(&mut draft);
     order_mails::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);

@@ -1488,6 +1488,7 @@ pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, For
         deposit_moves: 3,
         deposit_country: Some(Some(country())),
         kept_number: Some(kept_number().number),
+        replaced_by: Some(OrderId::new(397)),
         ..order.extra
     };
     let (returns, delivery_time) = (Some("Within 14 days.".into()), Some("2 days".into()));

@@ -17,6 +17,7 @@ use crate::extension::lazy;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{EffectId, OrderId};
 use crate::kernel::row::REVISIONS;
+use crate::kernel::value::Revision;
 use crate::mailing::row::{Content, Mailing, MailingMail};
 use crate::order::row::Order;
 use crate::view::View as _;
@@ -94,12 +95,7 @@ fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
 /// Lets the first unsent mail about `orders` go, and puts the `new` mails behind the earlier ones. A
 /// mail that was let go is never held again, since the worker may be sending it.
 fn sequence(draft: &mut Draft<'_>, orders: &BTreeSet<OrderId>, new: BTreeSet<EffectId>) {
-    let mails_of = |order: &OrderId| {
-        let first = (*order, REVISIONS.0, EffectId::new(0));
-        let last = (*order, REVISIONS.1, EffectId::new(u128::MAX));
-        draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX)
-    };
-    let mut stored: Vec<_> = orders.iter().flat_map(mails_of).collect();
+    let mut stored: Vec<_> = orders.iter().flat_map(|order| stored_mails(draft, *order)).collect();
     stored.sort_unstable_by_key(|(_, revision, id)| (*revision, *id));
     let mut is_behind = false;
     for (id, is_new) in
@@ -113,6 +109,26 @@ fn sequence(draft: &mut Draft<'_>, orders: &BTreeSet<OrderId>, new: BTreeSet<Eff
             draft.put(Effect { last_code: None, ..(*mail).clone() });
         }
         is_behind |= !is_mailing;
+    }
+}
+
+/// Returns the index keys of the oldest mails about an order that were unsent before this decision.
+fn stored_mails(draft: &Draft<'_>, order: OrderId) -> Vec<(OrderId, Revision, EffectId)> {
+    let first = (order, REVISIONS.0, EffectId::new(0));
+    let last = (order, REVISIONS.1, EffectId::new(u128::MAX));
+    draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX)
+}
+
+/// Deletes the unsent mails about an order, including those that this decision has queued. The notices
+/// of a mailing stay, because they are composed from the current order.
+pub(crate) fn drop_unsent(draft: &mut Draft<'_>, order: OrderId) {
+    let new = draft.written::<Effect>().filter(|(_, it)| it.order() == Some(order));
+    let mut mails: Vec<_> = new.map(|(_, it)| it.id).collect();
+    mails.extend(stored_mails(draft, order).into_iter().map(|key| key.2));
+    for id in mails {
+        if draft.get::<Effect>(id).is_some_and(|it| mailing_of(&it).is_none()) {
+            draft.delete::<Effect>(id);
+        }
     }
 }
 

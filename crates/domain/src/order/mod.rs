@@ -29,7 +29,7 @@ mod place;
 pub(crate) mod precondition;
 pub mod price;
 mod redirect;
-mod reenter;
+pub(crate) mod reenter;
 pub(crate) mod refund;
 pub(crate) mod reinstate;
 pub mod reservation;

@@ -15,6 +15,7 @@ use super::row::{Order, Status};
 use super::supply::{self, Supply, Waitlist};
 use crate::access_code::uses;
 use crate::draft::Draft;
+use crate::effect::order_mails;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
@@ -24,7 +25,7 @@ use crate::keyring::rules::require_email_key;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
 use crate::person::limit::Buyer;
-use crate::restore::{RestorePoint, Restored, StaleData};
+use crate::restore::{RestorePoint, Restored, StaleData, hold};
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
@@ -92,7 +93,7 @@ impl Rule for OrderReenter {
         order.payment.extra.external = None;
         order.extra.kept_number = self.number;
         if let Some(mut mistaken) = mistaken {
-            mistaken.extra.kept_number = None;
+            (mistaken.extra.kept_number, mistaken.extra.replaced_by) = (None, Some(order.id));
             draft.put(mistaken);
         }
         if let Some(number) = self.number {
@@ -107,11 +108,30 @@ impl Rule for OrderReenter {
 fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Order>, Refusal> {
     field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
     let Some(holder) = number.find(draft.base()) else { return Ok(None) };
-    let mistaken = draft.get::<Order>(holder).filter(|it| {
-        it.extra.kept_number.is_some() && it.status == Status::Canceled && it.paid_at().is_none()
-    });
+    let mistaken =
+        draft.get::<Order>(holder).filter(|it| is_undone(it) && it.extra.reinstated_as.is_none());
     field::require(mistaken.is_some(), "/number", "not_lost")?;
     Ok(mistaken.map(Arc::unwrap_or_clone))
+}
+
+/// Returns whether an order was entered under a lost number, and then canceled without being paid.
+fn is_undone(order: &Order) -> bool {
+    order.extra.kept_number.is_some()
+        && order.status == Status::Canceled
+        && order.paid_at().is_none()
+}
+
+/// Drops the queued mails about each mistaken order that this decision has undone while the shop is
+/// closed. They would tell a buyer that their order is canceled, although its number is still valid.
+/// Mails about money that is owed back are kept.
+pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
+    let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it) && it.payment.owed() == 0);
+    let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
+    for order in undone {
+        if hold::is_closed(draft) {
+            order_mails::drop_unsent(draft, order);
+        }
+    }
 }
 
 /// Refuses unless the shop has been restored or recovered, or if its data is known to be out of date.

@@ -120,7 +120,7 @@ pub(crate) fn place_with_money(
 }
 
 /// Checks that an ended order can be reinstated under the new `id`, and returns the product and the
-/// sale of each of its lines. Refuses if the order was reinstated already, `id` is in use, one of
+/// sale of each of its lines. Refuses if another order has taken its place, `id` is in use, one of
 /// its sales was called off, or a new order would be refused, for example for lack of stock or
 /// because of the customer's limits.
 pub(crate) fn offers(
@@ -128,7 +128,7 @@ pub(crate) fn offers(
     ended: &Order,
     id: OrderId,
 ) -> Result<Vec<Offer>, Refusal> {
-    if let Some(order) = ended.extra.reinstated_as {
+    if let Some(order) = ended.extra.reinstated_as.or(ended.extra.replaced_by) {
         return Err(Refusal::AlreadyReinstated { order });
     }
     let offers = ended.lines.iter().map(|line| create::target(draft, line.pool));

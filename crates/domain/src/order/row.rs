@@ -387,6 +387,8 @@ optional_fields! {
         pub deposit_country: Option<Option<CountryCode>>,
         /// The number that it had before a restore lost it. Read it with [`Order::number`].
         pub kept_number: Option<OrderNumber>,
+        /// If it was a mistaken attempt to enter a lost order: the order that has taken its number.
+        pub replaced_by: Option<OrderId>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,

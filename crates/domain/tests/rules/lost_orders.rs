@@ -30,6 +30,46 @@ fn restore(shop: &mut Shop) {
     shop.done(RESTORE, Action::ProductSetStatus(withdraw));
 }
 
+/// A lost order for one unit with this number, whose buyer has the same id as the order.
+fn numbered(id: u128, number: OrderNumber) -> Action {
+    let Action::OrderReenter(lost) = lost_order(id, id, &[(S, 1)]) else { panic!("an order") };
+    Action::OrderReenter(OrderReenter { number: Some(number), ..lost })
+}
+
+/// Returns a restored shop whose customers 2 and 3 have accounts, and the number of a lost order.
+fn shop_with_lost_number() -> (Shop, OrderNumber) {
+    let mut shop = Shop::with_sale(5);
+    shop.sign_up(2);
+    shop.sign_up(3);
+    let present = shop.order(1, S, 1).number().unwrap();
+    restore(&mut shop);
+    (shop, OrderNumber { position: 1, ..present })
+}
+
+fn transfer(shop: &Shop, id: u128) -> Action {
+    let (order, amount, reinstate_as) = (oid(id), shop.row(id).total, None);
+    Action::TransferAdd(TransferAdd {
+        order,
+        amount,
+        received_at: None,
+        reference: None,
+        reinstate_as,
+    })
+}
+
+fn reversal(id: u128) -> Action {
+    let reverse = TransferReverse { order: oid(id), number: 1, amount: None, received_at: None };
+    Action::TransferReverse(reverse)
+}
+
+fn cancellation(id: u128) -> Action {
+    Action::OrderCancel(OrderCancel { id: oid(id) })
+}
+
+fn mails_about(shop: &Shop, id: u128) -> usize {
+    shop.memory.all::<Effect>().filter(|it| it.order() == Some(oid(id))).count()
+}
+
 #[test]
 fn a_closed_shop_takes_a_lost_order_within_its_stock_and_its_limit() {
     let mut shop = Shop::with_sale(2);
@@ -91,10 +131,6 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
     let mut shop = Shop::with_sale(5);
     let present = shop.order(1, S, 1).number().unwrap();
     restore(&mut shop);
-    let numbered = |id, number| {
-        let Action::OrderReenter(lost) = lost_order(id, id, &[(S, 1)]) else { panic!("an order") };
-        Action::OrderReenter(OrderReenter { number: Some(number), ..lost })
-    };
     let lost = OrderNumber { position: 1, ..present };
     assert_eq!(order_in(shop.done(ADMIN, numbered(2, lost))).number(), Some(lost));
     assert_eq!(lost.find(&shop.memory), Some(oid(2)));
@@ -114,6 +150,61 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
     shop.cancel(1);
     for number in [lost, present] {
         assert_eq!(shop.code(ADMIN, numbered(4, number)), "invalid_field");
+    }
+}
+
+#[test]
+fn nobody_is_mailed_about_a_mistake_that_was_undone_while_the_shop_was_closed() {
+    for undoing in [vec![reversal(2)], vec![cancellation(2), reversal(2)]] {
+        let (mut shop, number) = shop_with_lost_number();
+        shop.done(ADMIN, numbered(2, number));
+        shop.done(ADMIN, transfer(&shop, 2));
+        for step in undoing {
+            assert!(mails_about(&shop, 2) > 0);
+            shop.done(ADMIN, step);
+        }
+        shop.done(ADMIN, numbered(3, number));
+        shop.done(ADMIN, transfer(&shop, 3));
+        assert_eq!([2, 3].map(|id| mails_about(&shop, id)), [0, 1]);
+    }
+}
+
+#[test]
+fn a_canceled_lost_order_is_still_mailed_about_if_money_is_owed_or_the_shop_is_open() {
+    let (mut shop, number) = shop_with_lost_number();
+    shop.done(ADMIN, numbered(2, number));
+    shop.done(ADMIN, cancellation(2));
+    assert_eq!(mails_about(&shop, 2), 0);
+    shop.done(ADMIN, transfer(&shop, 2));
+    assert_eq!(mails_about(&shop, 2), 1, "the late transfer goes back");
+
+    shop.done(ADMIN, numbered(3, OrderNumber { position: 2, ..number }));
+    shop.done(ADMIN, RELEASE);
+    shop.done(ADMIN, cancellation(3));
+    assert_eq!(mails_about(&shop, 3), 1);
+}
+
+#[test]
+fn a_mistaken_order_is_either_replaced_or_reinstated_but_not_both() {
+    let reinstate = || Action::OrderReinstate(OrderReinstate { expired: oid(2), id: oid(4) });
+    for is_replaced_first in [true, false] {
+        let (mut shop, number) = shop_with_lost_number();
+        shop.done(ADMIN, numbered(2, number));
+        let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+        let offer = ProductSetStatus { id: PRODUCT, if_version, discontinued: false };
+        let undoing = [transfer(&shop, 2), reversal(2)];
+        for step in
+            undoing.into_iter().chain([Action::ProductSetStatus(offer), resume(SALE), RELEASE])
+        {
+            shop.done(ADMIN, step);
+        }
+        if is_replaced_first {
+            shop.done(ADMIN, numbered(3, number));
+            assert_eq!(shop.code(ADMIN, reinstate()), "already_reinstated");
+        } else {
+            shop.done(ADMIN, reinstate());
+            assert_eq!(shop.code(ADMIN, numbered(3, number)), "invalid_field");
+        }
     }
 }
 
