@@ -104,7 +104,7 @@ impl Rule for OrderReenter {
 }
 
 /// Refuses a number that an order has, or that a later order may get. The exception is an earlier attempt
-/// to enter the lost order that was canceled unpaid. That order is returned, and must give the number up.
+/// to enter the lost order that was undone. That order is returned, and must give the number up.
 fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Order>, Refusal> {
     field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
     let Some(holder) = number.find(draft.base()) else { return Ok(None) };
@@ -114,18 +114,17 @@ fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Ord
     Ok(mistaken.map(Arc::unwrap_or_clone))
 }
 
-/// Returns whether an order was entered under a lost number, and then canceled without being paid.
+/// Returns whether an order was entered under a lost number, and then canceled without being paid and
+/// without any money to be paid back.
 fn is_undone(order: &Order) -> bool {
-    order.extra.kept_number.is_some()
-        && order.status == Status::Canceled
-        && order.paid_at().is_none()
+    let has_no_money = order.paid_at().is_none() && order.payment.owed() == 0;
+    order.extra.kept_number.is_some() && order.status == Status::Canceled && has_no_money
 }
 
 /// Drops the queued mails about each mistaken order that this decision has undone while the shop is
 /// closed. They would tell a buyer that their order is canceled, although its number is still valid.
-/// Mails about money that is owed back are kept.
 pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
-    let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it) && it.payment.owed() == 0);
+    let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it));
     let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
     for order in undone {
         if hold::is_closed(draft) {

@@ -185,6 +185,19 @@ fn a_canceled_lost_order_is_still_mailed_about_if_money_is_owed_or_the_shop_is_o
 }
 
 #[test]
+fn a_mistaken_order_keeps_its_number_until_all_of_its_transfers_are_reversed() {
+    let (mut shop, number) = shop_with_lost_number();
+    shop.done(ADMIN, numbered(2, number));
+    let Action::TransferAdd(whole) = transfer(&shop, 2) else { panic!("a transfer") };
+    shop.done(ADMIN, Action::TransferAdd(TransferAdd { amount: 1, ..whole }));
+    shop.done(ADMIN, cancellation(2));
+    assert_eq!(shop.code(ADMIN, numbered(3, number)), "invalid_field");
+    shop.done(ADMIN, reversal(2));
+    shop.done(ADMIN, numbered(3, number));
+    assert_eq!((shop.row(2).payment.owed(), mails_about(&shop, 2)), (0, 0));
+}
+
+#[test]
 fn a_mistaken_order_is_either_replaced_or_reinstated_but_not_both() {
     let reinstate = || Action::OrderReinstate(OrderReinstate { expired: oid(2), id: oid(4) });
     for is_replaced_first in [true, false] {
