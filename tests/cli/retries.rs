@@ -58,23 +58,34 @@ fn a_message_is_sent_once_for_each_key() {
     assert_ne!(message("first"), message("second"));
 }
 
+#[test]
+fn a_key_that_cannot_protect_a_retry_gets_a_warning() {
+    let shop = Shop::start();
+    let create = format!("order create --product {} --address {HOME}", shop.lamp());
+    let warns = |more: &str| shop.exits(0, &format!("{create}{more}")).contains("add --subject");
+    assert!(warns(" --key mine"));
+    assert!(!warns(&format!(" --key mine --subject usr_{:026}", 1)));
+    assert!(!warns(""));
+}
+
 /// Runs a command against a proxy that answers every request with its own error page. Returns the
 /// exit code and the message.
 fn behind_failing_proxy(status: &'static str, command: &str) -> (i32, String) {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address");
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             let mut reader = BufReader::new(&stream);
             let head = (&mut reader).lines().map_while(Result::ok).take_while(|it| !it.is_empty());
             let length =
                 head.filter_map(|it| it.strip_prefix("content-length: ")?.parse().ok()).max();
-            reader.read_exact(&mut vec![0; length.unwrap_or(0)]).unwrap();
+            reader.read_exact(&mut vec![0; length.unwrap_or(0)]).expect("the body");
             let page = format!("<html>\r\n<head><title>{status}</title></head>\r\n</html>");
-            write!(stream, "HTTP/1.1 {status}\r\nconnection: close\r\n\r\n{page}").unwrap();
+            write!(stream, "HTTP/1.1 {status}\r\nconnection: close\r\n\r\n{page}")
+                .expect("it is sent");
         }
     });
-    let here = tempfile::tempdir().unwrap();
+    let here = tempfile::tempdir().expect("a directory");
     let line = format!("{command} --url http://{address} --token any");
     let output = run(here.path(), &line.split(' ').collect::<Vec<_>>());
     (code(&output), stderr(&output))

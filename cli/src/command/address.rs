@@ -4,7 +4,6 @@ use clap::Subcommand;
 use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
-use firstcome_domain::Role;
 use firstcome_terminal::client::{Paging, Remote, page_table, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, cells, object};
@@ -112,7 +111,8 @@ struct Optional {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Customer)?;
+    let key = if let Verb::Add { key, .. } = &args.verb { key.as_deref() } else { None };
+    let client = args.remote.customer_client(key)?;
 
     match args.verb {
         Verb::Add { recipient, phone, line1, optional, key } => {

@@ -8,7 +8,6 @@ use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
 use firstcome_api_types::words::WaitlistEntryStatus;
-use firstcome_domain::Role;
 use firstcome_terminal::client::{Paging, Remote, page_table, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Cell, Format, cells, object};
@@ -95,7 +94,8 @@ enum Verb {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Customer)?;
+    let key = if let Verb::Join { key, .. } = &args.verb { key.as_deref() } else { None };
+    let client = args.remote.customer_client(key)?;
     match args.verb {
         Verb::Join { sale, product, quantity, key, delivery, reserve, short_hold, access_code } => {
             let Delivery { address, address_id, address_later } = delivery;

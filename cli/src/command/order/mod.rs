@@ -55,7 +55,8 @@ Examples:
   firstcome order refund K0F3QZ --amount 5.00EUR
 
 Without a session or a token, each `create` acts as a new customer. To order as the same one again,
-pass --subject usr_... Later commands about an order act as the customer who placed it.")]
+or to retry with --key, pass --subject usr_...
+Later commands about an order act as the customer who placed it.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -336,15 +337,6 @@ impl Verb {
             _ => None,
         }
     }
-
-    /// Returns the role to run this subcommand with. Only meaningful if `own_order` returns `None`.
-    const fn role(&self) -> Role {
-        match self {
-            Self::Create(order) if !order.is_for_another() => Role::Customer,
-            Self::List(list) if !list.staff => Role::Customer,
-            _ => Role::Admin,
-        }
-    }
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -356,7 +348,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             args.remote.anonymous_client(None)?
         }
         None if key.is_some() => args.remote.client_for_retries(key)?,
-        None => args.remote.client(args.verb.role())?,
+        None => match &args.verb {
+            Verb::Create(order) if !order.is_for_another() => {
+                args.remote.customer_client(order.key.as_deref())?
+            }
+            Verb::List(list) if !list.staff => args.remote.client(Role::Customer)?,
+            _ => args.remote.client(Role::Admin)?,
+        },
     };
     let id_of = async |order: &OrderName| {
         if is_own { order.own_id(&client).await } else { Ok(order.as_str().to_owned()) }

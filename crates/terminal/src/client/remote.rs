@@ -167,6 +167,19 @@ impl Remote {
         self.client_as(if key.is_some() { RETRYING_STAFF } else { fresh_user() }, Role::Admin)
     }
 
+    /// Returns a customer's client for a command that takes `--key`. Warns if there is a `key` although
+    /// the command acts as a new customer, for whom no key is known yet.
+    pub fn customer_client(&self, key: Option<&str>) -> anyhow::Result<Client> {
+        if key.is_some() && self.subject.is_none() && self.known()?.is_none() {
+            output::note_unless_failing(
+                "warning: a retry would act as another new customer, so --key does not protect it: \
+                 add --subject usr_..., or log in"
+                    .to_owned(),
+            );
+        }
+        self.client(Role::Customer)
+    }
+
     fn client_as(&self, user: UserId, role: Role) -> anyhow::Result<Client> {
         let mint = |keys: Keys| self.mint(&keys, user, role);
         match self.known()? {
