@@ -61,6 +61,21 @@ impl Call {
         ApiResponse::json(self.route, &page).map(|answer| answer.at(revision))
     }
 
+    /// Builds the JSON response for a page of the in-memory list `all`. Without a `limit` in the request,
+    /// the page has all remaining items.
+    pub(crate) fn short_list(
+        &self,
+        all: &[impl Serialize],
+        revision: u64,
+    ) -> Result<ApiResponse, Problem> {
+        let page: PageRequest<u64> = self.page_of(ListName::new(self.route.operation.name), &[])?;
+        let limit = if self.query.get("limit").is_some() { page.limit } else { all.len() };
+        let mut rest = (0_u64..).zip(all).skip_while(|(at, _)| Some(*at) <= page.after);
+        let (places, items): (Vec<_>, Vec<_>) = rest.by_ref().take(limit).unzip();
+        let next = rest.next().and(places.last());
+        self.page(&page.list, &items, next, Revision::new(revision))
+    }
+
     /// Builds the JSON response for one object that was read at `revision`.
     pub(crate) fn shown<T: Serialize>(
         &self,

@@ -13,7 +13,6 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
-use crate::route::cluster::short_list;
 use crate::route::shop::order::fresh_id;
 use crate::route::table::routes;
 
@@ -88,7 +87,7 @@ async fn waive(call: Call) -> Result<ApiResponse, Problem> {
 async fn awaited(call: Call) -> Result<ApiResponse, Problem> {
     let read = call.read(|rows| awaiting_transfer(rows, AWAITED_MAX)).await?;
     let data = read.value.iter().map(|order| shown(&call, order)).collect::<Result<Vec<_>, _>>()?;
-    short_list(&call, &data, read.revision.get())
+    call.short_list(&data, read.revision.get())
 }
 
 /// Replaces the advice of two refusals, which is meant for unpaid orders, when an order that has ended

@@ -11,7 +11,7 @@ use firstcome_domain::{Action, Feature};
 use firstcome_raft::Reply;
 use firstcome_services::connection::{ChangeError, Connections, Invalid, Prepared, TestFailure};
 
-use super::{CHANGE, READ, short_list};
+use super::{CHANGE, READ};
 use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -74,7 +74,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let revision = call.read(|_| ()).await?.revision;
     all.follow();
     let read = call.read_applied(|rows| Service::ALL.map(|it| all.status(rows, it, call.now())))?;
-    short_list(&call, &read.value, revision.get())
+    call.short_list(&read.value, revision.get())
 }
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {

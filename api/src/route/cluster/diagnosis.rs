@@ -7,7 +7,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_services::{advice, alarm, connection, names};
 
-use super::{READ, checklist, short_list};
+use super::{READ, checklist};
 use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::Reads;
 use crate::pipeline::call::Call;
@@ -34,7 +34,7 @@ routes! {
 
 async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
     let cluster = call.app.node.poll_members().await;
-    short_list(&call, &alarm::raised(&call.app.node, &cluster, call.now()), cluster.revision)
+    call.short_list(&alarm::raised(&call.app.node, &cluster, call.now()), cluster.revision)
 }
 
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {

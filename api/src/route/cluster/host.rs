@@ -10,7 +10,7 @@ use firstcome_domain::{Action, Millis, View as _};
 use firstcome_services::application::has_admin;
 use firstcome_storage::query::ReadView;
 
-use super::{CHANGE, READ, certs, rejected, short_list};
+use super::{CHANGE, READ, certs, rejected};
 use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, Reads, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -97,7 +97,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         expires_at: rfc3339::format(it.expires_at),
         used_by: it.host.map(JoiningHost::name),
     };
-    short_list(&call, &read.value.iter().map(body).collect::<Vec<_>>(), read.revision.get())
+    call.short_list(&read.value.iter().map(body).collect::<Vec<_>>(), read.revision.get())
 }
 
 async fn revoke(call: Call) -> Result<ApiResponse, Problem> {

@@ -25,14 +25,12 @@ use firstcome_domain::value::Revision;
 use firstcome_domain::{Action, Permission};
 use firstcome_raft::ClusterStatus;
 use futures_util::stream;
-use serde::Serialize;
 
 use crate::limit::kind::Budget;
 use crate::openapi::spec::MasterKey;
 use crate::openapi::spec::{Form, KeyRule, Reads, Spec, parameter};
-use crate::pipeline::call::{Call, PageRequest};
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::paging::ListName;
 use crate::request::query::Consistency;
 use crate::response::cluster::{cluster_body, hash_body, member_body};
 use crate::response::success::ApiResponse;
@@ -118,25 +116,10 @@ async fn status(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&cluster_body(&call.app.node, &cluster, call.now()), Revision::new(cluster.revision))
 }
 
-/// Responds with a page of the in-memory list `all`. Without a `limit` in the request, the page has
-/// all remaining items.
-pub(super) fn short_list(
-    call: &Call,
-    all: &[impl Serialize],
-    revision: u64,
-) -> Result<ApiResponse, Problem> {
-    let page: PageRequest<u64> = call.page_of(ListName::new(call.route.operation.name), &[])?;
-    let limit = if call.query.get("limit").is_some() { page.limit } else { all.len() };
-    let mut rest = (0_u64..).zip(all).skip_while(|(at, _)| Some(*at) <= page.after);
-    let (places, items): (Vec<_>, Vec<_>) = rest.by_ref().take(limit).unzip();
-    let next = rest.next().and(places.last());
-    call.page(&page.list, &items, next, Revision::new(revision))
-}
-
 async fn members(call: Call) -> Result<ApiResponse, Problem> {
     let cluster = cluster(&call).await?;
     let members: Vec<_> = cluster.members.iter().map(member_body).collect();
-    short_list(&call, &members, cluster.revision)
+    call.short_list(&members, cluster.revision)
 }
 
 async fn hash(call: Call) -> Result<ApiResponse, Problem> {

@@ -14,7 +14,7 @@ use firstcome_raft::Reply;
 use firstcome_services::acme;
 use firstcome_services::names::{self, NameProbe, parse_name};
 
-use super::{CHANGE, READ, rejected, short_list};
+use super::{CHANGE, READ, rejected};
 use crate::openapi::spec::{Form, IfMatch, MasterKey, Parameter, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
@@ -90,7 +90,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         .iter()
         .zip(&probes)
         .map(|(entry, probe)| name_body(&call, &read.value, entry, probe));
-    short_list(&call, &bodies.collect::<Result<Vec<_>, _>>()?, read.revision.get())
+    call.short_list(&bodies.collect::<Result<Vec<_>, _>>()?, read.revision.get())
 }
 
 /// Reads the shop's domain names linearizably, creating the list if it does not exist yet. Fails
