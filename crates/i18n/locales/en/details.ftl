@@ -92,5 +92,5 @@ detail-would_end_places = would end the places of people who wait for a product 
 detail-no_such_transfer = must be the number of one of the order's transfers
 detail-before_the_order = must not be earlier than the order
 detail-never_restored = works only in a shop that was restored or recovered; leave it out to place an ordinary order
-detail-not_lost = belongs to an order that the shop has, so that order is not lost or was entered already; if you entered it wrongly, cancel it, reverse any transfer that you recorded for it, and enter it again; once it has expired or left, only a new number is possible
+detail-not_lost = belongs to an order that the shop has, so that order is not lost or was entered already; if you entered it wrongly, reverse its transfers and cancel it before it ships or expires, and then enter it again
 detail-never_issued = is not a number that this shop can have issued; check it for typing errors
