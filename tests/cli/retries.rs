@@ -98,6 +98,7 @@ fn after_a_proxy_has_given_up_on_a_write_its_outcome_is_unknown() {
         ("504 Gateway Timeout", write, 2, "may have been executed"),
         ("502 Bad Gateway", write, 2, "may have been executed"),
         ("502 Bad Gateway", "product list", 1, "nothing was changed"),
+        ("502 Bad Gateway", "product list", 1, "the log of your proxy"),
         ("413 Payload Too Large", write, 1, "raise its limit"),
         ("403 Forbidden", write, 1, "check --url"),
     ] {

@@ -9,11 +9,13 @@ use serde_json::Value;
 use crate::exit::{Exit, ExitError};
 use crate::output;
 
+const MAYBE: &str = "\n  it may have been executed: check, then retry";
+
 /// Converts a node's error response to a readable message with an exit code: `Unknown` if the
 /// request may have been executed, and otherwise `Refused`.
-pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
+pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitError {
     let (Ok(problem), Some(fields)) = (ProblemBody::deserialize(body), body.as_object()) else {
-        return ExitError::new(Exit::Refused, without_problem(status, body));
+        return without_problem(status, body, is_write);
     };
     let maybe = problem.may_have_executed();
     let exit = if maybe { Exit::Unknown } else { Exit::Refused };
@@ -51,21 +53,27 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
         text.push_str("\n  once every node has the new release, run `firstcome upgrade finalize`");
     }
     if maybe {
-        text.push_str("\n  it may have been executed: check, then retry");
+        text.push_str(MAYBE);
     }
     ExitError { exit, message: text }
 }
 
-/// Describes an error response that is not a problem document, as when a proxy sends its own page.
-fn without_problem(status: StatusCode, body: &Value) -> String {
-    if status == StatusCode::PAYLOAD_TOO_LARGE {
+/// Converts an error response that is not a problem document, as when a proxy sends its own page. After a
+/// 5xx, the outcome of a write is unknown, because the proxy may have passed it on before it gave up.
+fn without_problem(status: StatusCode, body: &Value, is_write: bool) -> ExitError {
+    let text = if status == StatusCode::PAYLOAD_TOO_LARGE {
         format!(
-            "a proxy in front of the node answered {status}: raise its limit for request bodies \
+            "a proxy answered {status}: raise its limit for request bodies \
              (`client_max_body_size` in nginx), or reach a node directly with --url"
         )
-    } else if body.as_str().is_some_and(|text| text.trim_start().starts_with('<')) {
-        format!("the answer was {status} with a web page: check --url, and the log of your proxy")
     } else {
-        format!("the node answered {status} {:.500}", body.to_string())
+        let is_page = body.as_str().is_some_and(|text| text.trim_start().starts_with('<'));
+        let shown = if is_page { "with a web page".to_owned() } else { body.to_string() };
+        format!("the server answered {status} {shown:.500}: check --url, and the log of your proxy")
+    };
+    if is_write && status.is_server_error() {
+        ExitError::new(Exit::Unknown, text + MAYBE)
+    } else {
+        ExitError::new(Exit::Refused, text + "\n  nothing was changed")
     }
 }

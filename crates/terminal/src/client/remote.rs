@@ -167,8 +167,9 @@ impl Remote {
         self.client_as(if key.is_some() { RETRYING_STAFF } else { fresh_user() }, Role::Admin)
     }
 
-    /// Returns a customer's client for a command that takes `--key`. Warns if there is a `key` although
-    /// the command acts as a new customer, for whom no key is known yet.
+    /// Returns a customer's client for a command that takes `--key`. Without a login, a token or
+    /// `--subject`, every run acts as a different customer. Idempotency keys are scoped to their user, so
+    /// a `key` then cannot prevent a duplicate, and this prints a warning.
     pub fn customer_client(&self, key: Option<&str>) -> anyhow::Result<Client> {
         if key.is_some() && self.subject.is_none() && self.known()?.is_none() {
             output::note_unless_failing(

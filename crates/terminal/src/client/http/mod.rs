@@ -111,14 +111,7 @@ impl Response {
     /// Converts an unsuccessful response to a CLI error, adding any `Retry-After` and hints about
     /// common causes.
     pub fn refusal(&self) -> ExitError {
-        // A proxy may have passed the request on before it gave up waiting for the node.
-        let mut stop = if self.status.is_server_error()
-            && ProblemBody::deserialize(&self.body).is_err()
-        {
-            lost(self.is_write, &format!("a proxy answered {} instead of the node", self.status))
-        } else {
-            refusal(self.status, &self.body)
-        };
+        let mut stop = refusal(self.status, &self.body, self.is_write);
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
             stop.message.push_str(&format!("\n  Retry-After: {seconds} s"));
         }
@@ -441,7 +434,9 @@ impl Client {
         let mut body = response.into_body();
         if !status.is_success() {
             let body = collect(body, false).await?;
-            return Err(refusal(status, &serde_json::from_slice(&body).unwrap_or_default()).into());
+            return Err(
+                refusal(status, &serde_json::from_slice(&body).unwrap_or_default(), false).into()
+            );
         }
         while let Some(part) = tokio::time::timeout(self.limit, body.frame()).await.map_err(late)? {
             let part =
