@@ -33,10 +33,10 @@ pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// Returns what a recorded text file holds, or held before it was rewritten just now. Levels 1 to 5
+/// Returns what a recorded text file holds, or held before it was rewritten just now. Levels 1 to 6
 /// are released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    let is_released = (1..=5).any(|level| name.starts_with(&format!("v{level}/")));
+    let is_released = (1..=6).any(|level| name.starts_with(&format!("v{level}/")));
     if updating() && !is_released {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();

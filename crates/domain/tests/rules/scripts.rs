@@ -33,7 +33,7 @@ fn old_levels_decide_as_their_releases_did() {
         let now = goldenscript::generate(&mut Script::at_level_1(Memory::new()), &recorded);
         assert_eq!(now.unwrap(), recorded, "{path}");
     }
-    for level in [Level::THIRD, Level::FOURTH, Level::FIFTH] {
+    for level in [Level::THIRD, Level::FOURTH, Level::FIFTH, Level::SIXTH] {
         for (path, recorded) in scripts(&format!("level-{}", level.0)) {
             let now = goldenscript::generate(&mut Script::at(level, Memory::new()), &recorded);
             assert_eq!(now.unwrap(), recorded, "{path}");

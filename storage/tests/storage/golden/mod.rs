@@ -4,7 +4,7 @@
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
 //! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` to `golden/v6` have the
-//! values of levels 3 to 6. Levels 1 to 5 are released, so nothing rewrites them. For a level that is not released,
+//! values of levels 3 to 6. All are released, so nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
