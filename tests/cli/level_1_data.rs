@@ -24,7 +24,7 @@ pub(crate) struct Shop {
     pub(crate) here: TempDir,
     pub(crate) facts: Value,
     /// Sets the clock back to when the files were made, so that nothing in them has expired.
-    clock_offset_ms: i128,
+    pub(crate) clock_offset_ms: i128,
     pub(crate) address: String,
     pub(crate) admin: String,
     pub(crate) customer: String,

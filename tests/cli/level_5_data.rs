@@ -1,6 +1,7 @@
 //! What the last release at feature level 5 stored (`tests/fixtures/level-5`), opened by this one.
 //!
 //! Every server that it knows is on loopback port 1, where nothing answers, so mail stays queued.
+//! The functions that take a level also serve later fixtures, which have the same open orders.
 
 use std::fs;
 
@@ -19,16 +20,33 @@ use crate::support::transcript::own_host;
 /// The price of one unit.
 const PRICE: i64 = 15_000;
 /// One unit and the shipping fee.
-const TOTAL: i64 = 18_000;
+pub(crate) const TOTAL: i64 = 18_000;
 /// What has arrived for each order that is paid in part.
 const DEPOSIT: i64 = 5_000;
 
 /// Starts a node on the fixture's data, and finalizes the upgrade.
-fn upgraded() -> (Shop, Running) {
-    let mut shop = Shop::unpack(5);
+pub(crate) fn upgraded(level: u64) -> (Shop, Running) {
+    let mut shop = Shop::unpack(level);
     let node = shop.start_with(&[LOOPBACK]);
     shop.run("upgrade finalize");
     assert_eq!(shop.level(), NEWEST);
+    (shop, node)
+}
+
+/// Like [`upgraded`], and asserts before and after the upgrade that the data reads as it did.
+pub(crate) fn upgraded_with_the_same_data(level: u64) -> (Shop, Running) {
+    let mut shop = Shop::unpack(level);
+    let node = shop.start_with(&[LOOPBACK]);
+    assert_eq!(shop.level(), level);
+    shop.shows_what_it_did("nothing is left out");
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), NEWEST);
+    shop.shows_what_it_did("audit-log");
+    shop.has_its_archive();
+    shop.has_its_connections();
+    shop.has_its_transactions();
+    assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
+    assert!(shop.run("order search surplus --json").contains(shop.id("surplus")));
     (shop, node)
 }
 
@@ -39,7 +57,7 @@ impl Shop {
 
     /// Records a transfer, and asserts that the order is then paid without a surplus.
     #[track_caller]
-    fn is_paid_by(&self, name: &str, amount: i64) {
+    pub(crate) fn is_paid_by(&self, name: &str, amount: i64) {
         let order = self.act(&self.admin, name, "transfers", &json!({"amount": amount}));
         let payment = json!({"received": {"amount": TOTAL}, "refunds": []});
         contains(&order, &json!({"status": "paid", "payment": payment}), name);
@@ -47,15 +65,33 @@ impl Shop {
 
     /// Records that staff have paid back what the order owed, and asserts that it was `amount`.
     #[track_caller]
-    fn pays_back(&self, name: &str, amount: i64) {
+    pub(crate) fn pays_back(&self, name: &str, amount: i64) {
         let payment = self.payment_id(name);
         self.run(&format!("payment resolve {payment} --outcome refunded --reason transferred"));
         let refunds = json!([{"amount": {"amount": amount}, "status": "succeeded"}]);
         contains(&self.order(name)["payment"]["refunds"], &refunds, name);
     }
 
+    /// Waits until the customer's waitlist entry `name` is served, and returns its order.
+    pub(crate) fn order_of_entry(&self, name: &str) -> Value {
+        let entry = format!("/v1/waitlist-entries/{}", text(&self.facts[name]));
+        until("the entry is served", || {
+            self.send(Request::get(&entry).by(&self.customer)).body["order_id"]
+                .as_str()
+                .map(|id| self.get(&format!("/v1/admin/orders/{id}")))
+        })
+    }
+
+    /// Returns the text of the fixture's queued mails about `order` that the relay has received.
+    pub(crate) fn old_mails_about(&self, relay: &Relay, order: &Value) -> String {
+        let queued = self.facts["pending_mails"].as_array().expect("a list");
+        let effects = queued.iter().filter(|it| it["order_id"] == *order);
+        // A mail's `Message-ID` is the id of its effect.
+        effects.flat_map(|it| relay.with(text(&it["id"]))).collect()
+    }
+
     #[track_caller]
-    fn stops_with_valid_data(&self, node: Running) {
+    pub(crate) fn stops_with_valid_data(&self, node: Running) {
         assert_eq!(terminate(node), 0);
         self.run("inspect check");
     }
@@ -66,9 +102,9 @@ fn the_old_log_leads_to_the_old_state_hash() {
     Shop::unpack(5).replays_its_log();
 }
 
-#[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
-    let mut shop = Shop::unpack(5);
+/// Restores `shop.backup` with and without the log after it.
+pub(crate) fn restores_its_backup(level: u64) {
+    let mut shop = Shop::unpack(level);
     let restore = "backup restore shop.backup --connections=keep";
     let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
     let restored = shop.run(&format!("{restore} {point} --data-dir=new --json"));
@@ -78,7 +114,7 @@ fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
     fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     shop.run(restore);
     let node = shop.start_with(&[LOOPBACK]);
-    assert_eq!(shop.level(), 5);
+    assert_eq!(shop.level(), level);
     shop.has_its_archive();
     shop.has_its_connections();
     assert_eq!(shop.order("short")["payment"]["received"]["amount"], DEPOSIT);
@@ -86,8 +122,13 @@ fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
 }
 
 #[test]
-fn a_new_host_gets_its_settings_from_the_old_backup() {
-    let (shop, address) = (Shop::unpack(5), own_host());
+fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+    restores_its_backup(5);
+}
+
+/// Sets up a host from `shop.backup`, and checks the settings that it gets.
+pub(crate) fn restores_its_host_settings(level: u64) {
+    let (shop, address) = (Shop::unpack(level), own_host());
     let [http, https] = free_ports(2)[..] else { unreachable!() };
     // Without `--force`, the command would look for the old shop on port 80 of this machine.
     shop.run(&format!(
@@ -103,24 +144,18 @@ fn a_new_host_gets_its_settings_from_the_old_backup() {
 }
 
 #[test]
+fn a_new_host_gets_its_settings_from_the_old_backup() {
+    restores_its_host_settings(5);
+}
+
+#[test]
 fn the_old_certificate_is_served_without_a_new_acme_order() {
     Shop::unpack(5).serves_its_certificate();
 }
 
 #[test]
 fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
-    let mut shop = Shop::unpack(5);
-    let node = shop.start_with(&[LOOPBACK]);
-    assert_eq!(shop.level(), 5);
-    shop.shows_what_it_did("nothing is left out");
-    shop.run("upgrade finalize");
-    assert_eq!(shop.level(), NEWEST);
-    shop.shows_what_it_did("audit-log");
-    shop.has_its_archive();
-    shop.has_its_connections();
-    shop.has_its_transactions();
-    assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
-    assert!(shop.run("order search surplus --json").contains(shop.id("surplus")));
+    let (shop, node) = upgraded_with_the_same_data(5);
 
     let thumbnail = &shop.facts["thumbnail"];
     let bytes: Vec<u8> = serde_json::from_value(thumbnail["bytes"].clone()).expect("bytes");
@@ -136,9 +171,9 @@ fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
     shop.stops_with_valid_data(node);
 }
 
-#[test]
-fn old_reservations_are_committed_and_paid() {
-    let (shop, node) = upgraded();
+/// Commits to the open reservations and pays them, and serves the waitlist.
+pub(crate) fn completes_reservations(level: u64) {
+    let (shop, node) = upgraded(level);
     shop.run(&format!(
         "order address {} --address {HOME} --subject {}",
         shop.id("reserved_without_address"),
@@ -157,19 +192,18 @@ fn old_reservations_are_committed_and_paid() {
     assert_eq!(shop.order("committed_by_deposit")["reservation"], true);
 
     shop.act(&shop.admin, "blocks_the_waitlist", "cancellations", &json!({}));
-    let entry = format!("/v1/waitlist-entries/{}", text(&shop.facts["waitlist_entry"]));
-    let order = until("the entry is served", || {
-        shop.send(Request::get(&entry).by(&shop.customer)).body["order_id"]
-            .as_str()
-            .map(|id| shop.get(&format!("/v1/admin/orders/{id}")))
-    });
-    assert_eq!(order["reservation"], true);
+    assert_eq!(shop.order_of_entry("waitlist_entry")["reservation"], true);
     shop.stops_with_valid_data(node);
 }
 
 #[test]
-fn old_payments_are_completed_paid_back_or_expired() {
-    let (shop, node) = upgraded();
+fn old_reservations_are_committed_and_paid() {
+    completes_reservations(5);
+}
+
+/// Pays, pays back or expires the orders whose money is not settled.
+pub(crate) fn completes_payments(level: u64) {
+    let (shop, node) = upgraded(level);
     shop.is_paid_by("short", TOTAL - DEPOSIT);
     shop.is_paid_by("pre_order_with_deposit", TOTAL - DEPOSIT);
     shop.pays_back("surplus", 2_000);
@@ -199,8 +233,13 @@ fn old_payments_are_completed_paid_back_or_expired() {
 }
 
 #[test]
-fn old_returns_withdrawals_and_deliveries_are_completed() {
-    let (shop, node) = upgraded();
+fn old_payments_are_completed_paid_back_or_expired() {
+    completes_payments(5);
+}
+
+/// Completes the open returns, withdrawals and deliveries.
+pub(crate) fn completes_returns(level: u64) {
+    let (shop, node) = upgraded(level);
     let (admin, empty) = (&shop.admin, &json!({}));
     // The old release mailed this code for the order `delivered`.
     let withdrawal = shop.facts["withdrawal"].to_string();
@@ -228,8 +267,13 @@ fn old_returns_withdrawals_and_deliveries_are_completed() {
 }
 
 #[test]
-fn old_queued_mails_and_reminders_are_sent() {
-    let ((shop, node), relay) = (upgraded(), Relay::start());
+fn old_returns_withdrawals_and_deliveries_are_completed() {
+    completes_returns(5);
+}
+
+/// Connects a relay, waits until the queued mails have left, and checks those about orders.
+pub(crate) fn send_old_mails(shop: &Shop) -> Relay {
+    let relay = Relay::start();
     shop.run(&format!("connection set smtp --host 127.0.0.1 --port {} --tls none", relay.port));
     // Skips the backoff of the mails that have already been tried.
     shop.run("clock advance 10m");
@@ -238,11 +282,6 @@ fn old_queued_mails_and_reminders_are_sent() {
         let outbox = shop.get("/v1/admin/effects?limit=100").to_string();
         queued.iter().all(|it| !outbox.contains(text(&it["id"]))).then_some(())
     });
-    // A mail's `Message-ID` is the id of its effect.
-    let sent_about = |order: &Value| -> String {
-        let effects = queued.iter().filter(|it| it["order_id"] == *order);
-        effects.flat_map(|it| relay.with(text(&it["id"]))).collect()
-    };
     for (name, words) in [
         ("reserved_without_address", "only a reservation"),
         ("reserved_again", "by mistake"),
@@ -257,12 +296,19 @@ fn old_queued_mails_and_reminders_are_sent() {
         ("returning_in_part", "Your return request"),
         ("withdrawn_by_letter", "your withdrawal"),
     ] {
-        let mails = sent_about(&shop.facts["orders"][name]);
+        let mails = shop.old_mails_about(&relay, &shop.facts["orders"][name]);
         assert!(mails.contains(words), "{name}: {words} is not in {mails}");
     }
-    let paid = sent_about(&shop.facts["orders"]["in_two_parts"]);
+    let paid = shop.old_mails_about(&relay, &shop.facts["orders"]["in_two_parts"]);
     assert!(!paid.contains("Please pay"), "outdated mails are dropped: {paid}");
-    let others = sent_about(&Value::Null);
+    relay
+}
+
+#[test]
+fn old_queued_mails_and_reminders_are_sent() {
+    let (shop, node) = upgraded(5);
+    let relay = send_old_mails(&shop);
+    let others = shop.old_mails_about(&relay, &Value::Null);
     for words in ["mail_held", "shop.localhost", shop.sale("soon")] {
         assert!(others.contains(words), "{words} is not in {others}");
     }

@@ -33,6 +33,7 @@ mod level_2_data;
 mod level_3_data;
 mod level_4_data;
 mod level_5_data;
+mod level_6_data;
 mod lost_shop;
 mod maintenance;
 mod member_retries;

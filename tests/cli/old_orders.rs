@@ -93,6 +93,11 @@ fn the_orders_and_mails_of_level_5_go_on() {
 }
 
 #[test]
+fn the_orders_and_mails_of_level_6_go_on() {
+    goes_on(6);
+}
+
+#[test]
 fn a_backup_with_an_inconsistent_order_is_intact_and_restores() {
     let shop = Shop::unpack(5);
     let backup = include_bytes!("../fixtures/level-5/inconsistent.backup");
