@@ -1,8 +1,9 @@
 //! The driver of a run: real nodes, clients that send requests, and a nemesis that injects faults.
 //!
 //! Reading order: [`workload`] (what clients do, without sockets or clocks), [`http_client`],
-//! [`client_loop`], [`crowd`] and [`admin_client`] (doing it), [`cluster`] and [`probe`] (the nodes),
-//! [`nemesis`] (the faults), [`run`] (one run, with its [`people`], [`final_phase`] and
+//! [`client_loop`], [`crowd`], [`steady_buyer`] and [`admin_client`] (doing it), [`cluster`] and
+//! [`probe`] (the nodes), [`nemesis`] (the faults),
+//! [`run`] (one run, with its [`people`], [`final_phase`] and
 //! [`inspection`]), [`resume`] (a run on the data of an earlier one), and [`child_run`], [`matrix`] and
 //! [`soak`] (many runs in a row).
 
@@ -13,6 +14,7 @@ pub mod client_loop;
 pub mod crowd;
 pub mod http_client;
 pub mod probe;
+pub mod steady_buyer;
 
 pub mod cluster;
 pub mod nemesis;

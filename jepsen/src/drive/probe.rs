@@ -18,8 +18,8 @@ const EVERY: Duration = Duration::from_millis(100);
 /// A node that takes longer to respond is not ready.
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// Polls a node's readiness, term and leader until the clients are done, and records each change in
-/// the history.
+/// Polls a node's readiness, term, leader and voters until the clients are done, and records each
+/// change in the history.
 pub fn watch(live: &LiveRun, node: &str, api: SocketAddr) {
     let mut client = HttpClient::new(DEADLINE);
     let mut recorded = None;
@@ -27,8 +27,13 @@ pub fn watch(live: &LiveRun, node: &str, api: SocketAddr) {
     while !live.done.load(Ordering::Relaxed) {
         let response = client.send(api, &Request::get("/readyz", ""));
         probe.ready = response.as_ref().is_ok_and(|response| response.status == 200);
-        if let Some(status) = response.ok().and_then(|_| watch::status(api, &live.staff)) {
-            (probe.term, probe.leader) = (status.term, status.leader);
+        probe.voters.clear();
+        if response.is_ok()
+            && let Some(status) = watch::status(api, &live.staff)
+        {
+            probe.term = status.term;
+            probe.leader = status.leader;
+            probe.voters = status.voters;
         }
         if recorded.as_ref() != Some(&probe) {
             live.record_event(PROBE, json!(probe));

@@ -30,6 +30,7 @@ use crate::drive::probe;
 use crate::drive::provider::Provider;
 use crate::drive::provider::other_shop::OtherShop;
 use crate::drive::resume;
+use crate::drive::steady_buyer::SteadyBuyer;
 use crate::drive::workload::{self, Kind, Mailbox, Workload, WorkloadConfig};
 use crate::judge::check::{Evidence, Judgement, Verdict, judge};
 use crate::judge::check::{availability, recovery};
@@ -37,6 +38,7 @@ use crate::record::call_off;
 use crate::record::invocation::Customer;
 use crate::record::json_file::write_json;
 use crate::record::payment;
+use crate::record::purchase;
 use crate::record::recorder::Recorder;
 use crate::record::run_event::{NODE_EXITED, NOT_RECOVERED, RECOVERED, STILL_OPEN, UNEXPECTED};
 use crate::record::run_metadata::{self, RunMetadata};
@@ -195,6 +197,15 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     } else {
         TimedStock::default()
     };
+    // On distant hosts, `clicks` measures availability itself, and needs its quiet phase.
+    let mut steady_buyers = Vec::new();
+    if !(plan.workload == Kind::Clicks && plan.nemesis.is_wan()) {
+        let create = purchase::create_product(&staff, &format!("{}-steady", name_of(&dir)));
+        let created = admin.write(api, &create)?;
+        let product = created["id"].as_str().context("a product without id")?;
+        steady_buyers = steady_buyers_of(product, &cluster)?;
+        metadata.steady_product = Some(product.to_owned());
+    }
     write_json(&dir.join("test.json"), &metadata)?;
     let mut mail = Mailbox::new(cluster.nodes.iter().map(|node| node.data_dir.clone()));
     let (seed, nodes) = (plan.seed, plan.nodes);
@@ -225,9 +236,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let workload = Mutex::new(workload);
 
     let faults = (faults.as_slice(), metadata.required.as_slice());
-    let clients = (&workload, visitors.as_slice());
+    let clients = Clients { workload: &workload, visitors, steady_buyers };
     let recovered =
-        run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), clients, &dir);
+        run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), &clients, &dir);
     // Remove the latency, because the final phase sends many requests one after another.
     set_round_trip(&cluster, 0);
     live.recorder.close()?;
@@ -351,6 +362,7 @@ fn describe(plan: &Plan, cluster: &Cluster, binary_sha256: String) -> anyhow::Re
         previous: plan.previous.as_deref().map(|dir| dir.display().to_string()),
         started_unix_ms: 0,
         baseline: 0,
+        steady_product: None,
         bug: plan.options.bug.clone(),
         arguments: plan.arguments.clone(),
     })
@@ -380,6 +392,21 @@ fn customers(cluster: &Cluster, nodes: usize) -> anyhow::Result<Vec<Customer>> {
     printed.lines().map(str::trim).filter(|line| !line.is_empty()).map(customer).collect()
 }
 
+/// Creates a new customer for each node, who will keep buying `product` there.
+fn steady_buyers_of(product: &str, cluster: &Cluster) -> anyhow::Result<Vec<SteadyBuyer>> {
+    let mut buyers = Vec::new();
+    for node in cluster.founders() {
+        let token = cluster.run(&["token", "--role", "customer", "--ttl", "7200"])?;
+        buyers.push(SteadyBuyer {
+            node: node.name.clone(),
+            api: node.api,
+            token: token.trim().to_owned(),
+            product: product.to_owned(),
+        });
+    }
+    Ok(buyers)
+}
+
 /// Reads the customer of a token. Checking the signature is up to the nodes.
 fn customer(token: &str) -> anyhow::Result<Customer> {
     let claims = token.split('.').nth(1).context("a token without claims")?;
@@ -399,6 +426,14 @@ fn deadline(plan: &Plan) -> Duration {
     if plan.workload == Kind::Clicks { availability::BOUND } else { CLIENT_DEADLINE }
 }
 
+/// Everybody who sends requests while the faults strike.
+struct Clients<'w> {
+    workload: &'w Mutex<Box<dyn Workload>>,
+    /// The customers who browse the storefront under the workload `pages`.
+    visitors: Vec<Customer>,
+    steady_buyers: Vec<SteadyBuyer>,
+}
+
 /// Runs clients and nemesis side by side until the time is up and everything is healed; returns
 /// whether every node serves again.
 fn run_clients_and_faults(
@@ -406,7 +441,7 @@ fn run_clients_and_faults(
     faults: (&[nemesis::plan::PlannedFault], &[String]),
     cluster: &mut Cluster,
     (live, admin): (&LiveRun, &mut AdminClient),
-    (workload, visitors): (&Mutex<Box<dyn Workload>>, &[Customer]),
+    Clients { workload, visitors, steady_buyers }: &Clients<'_>,
     dir: &Path,
 ) -> anyhow::Result<bool> {
     let started = Instant::now();
@@ -426,7 +461,10 @@ fn run_clients_and_faults(
                 }
             });
         }
-        for (node, api) in live.nodes.iter().filter(|_| plan.nemesis.is_wan()) {
+        for buyer in steady_buyers {
+            scope.spawn(move || buyer.run(live));
+        }
+        for (node, api) in &live.nodes {
             scope.spawn(move || probe::watch(live, node, *api));
         }
         let end = Duration::from_secs(plan.seconds);

@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::probe::PROBE;
+use super::purchase::PURCHASE;
 use super::visit::VISIT;
 
 /// The only format so far.
@@ -192,9 +193,9 @@ impl History {
 }
 
 impl Event {
-    /// Checks whether this event records a probe of a node or a buyer's visit, rather than a fault.
+    /// Checks whether this event records a probe, a purchase or a visit, rather than a fault.
     pub fn is_observation(&self) -> bool {
-        [PROBE, VISIT].contains(&self.f.as_str())
+        [PROBE, PURCHASE, VISIT].contains(&self.f.as_str())
     }
 
     /// Returns the node that this fault hit, or `None` unless it hit exactly one.

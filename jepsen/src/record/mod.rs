@@ -24,6 +24,7 @@ mod codes;
 pub mod history;
 pub mod payment;
 pub mod probe;
+pub mod purchase;
 pub mod recorder;
 pub mod refund;
 pub mod run_event;

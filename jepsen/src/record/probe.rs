@@ -16,4 +16,7 @@ pub struct Probe {
     pub term: u64,
     /// The leader that it named then.
     pub leader: Option<String>,
+    /// The names of the voters that it lists. Empty while it is down, or has yet to open its data.
+    #[serde(default)]
+    pub voters: Vec<String>,
 }

@@ -75,6 +75,9 @@ pub struct RunMetadata {
     /// The last revision of that run: rows up to it belong to earlier runs.
     #[serde(default)]
     pub baseline: u64,
+    /// The product of the [steady buyers](super::purchase), if the run had them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub steady_product: Option<String>,
 }
 
 impl RunMetadata {

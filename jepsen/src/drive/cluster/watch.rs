@@ -27,6 +27,8 @@ pub struct NodeStatus {
     pub term: u64,
     /// The last revision it applied.
     pub revision: u64,
+    /// The names of the voters.
+    pub voters: Vec<String>,
 }
 
 /// A member as a node lists it.
@@ -51,11 +53,13 @@ pub fn status(api: SocketAddr, token: &str) -> Option<NodeStatus> {
     let request = Request::get("/v1/cluster?consistency=local", token);
     let body = HttpClient::new(ANSWER_LIMIT).send(api, &request).ok()?.body?;
     let number = |name: &str| body.get(name).and_then(Value::as_u64);
+    let voters = members_in(&body)?.into_iter().filter(|member| member.is_voter);
     Some(NodeStatus {
         id: number("node_id")?,
         leader: body.get("leader").and_then(Value::as_str).map(str::to_owned),
         term: number("term")?,
         revision: number("revision")?,
+        voters: voters.map(|member| member.name).collect(),
     })
 }
 
@@ -72,7 +76,11 @@ pub fn leader(cluster: &Cluster, token: &str) -> Option<usize> {
 /// The members as one node lists them.
 pub fn members(api: SocketAddr, token: &str) -> Option<Vec<Member>> {
     let request = Request::get("/v1/cluster?consistency=local", token);
-    let body = HttpClient::new(ANSWER_LIMIT).send(api, &request).ok()?.body?;
+    members_in(&HttpClient::new(ANSWER_LIMIT).send(api, &request).ok()?.body?)
+}
+
+/// Reads the members from the body of `GET /v1/cluster`.
+fn members_in(body: &Value) -> Option<Vec<Member>> {
     let member = |row: &Value| {
         Some(Member {
             id: row.get("id")?.as_u64()?,

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::context::FaultContext;
-use super::plan::{Fault, PlannedFault};
+use super::plan::{Fault, PlannedFault, Target};
 use super::{FaultInjector, Nemesis, Outcome, injector, membership, upgrade};
 use crate::drive::client_loop::LiveRun;
 use crate::drive::cluster::process::Cluster;
@@ -175,7 +175,11 @@ fn begin(
         planned.holds_nodes()
             && open.iter().any(|fault| fault.planned.holds_nodes() && fault.nodes.contains(at))
     };
-    let mut nodes = planned.target.resolve(&context.wanted(), context.leader(), planned.node);
+    let mut candidates = context.wanted();
+    if planned.target == Target::Follower {
+        candidates.retain(|at| !busy(at));
+    }
+    let mut nodes = planned.target.resolve(&candidates, context.leader(), planned.node);
     nodes.retain(|at| !busy(at));
     let (kind, mode) = (planned.kind().name(), planned.mode());
     let names = context.names(&nodes);
@@ -271,7 +275,7 @@ mod tests {
 
     use super::*;
     use crate::drive::cluster::process::tests::scripted;
-    use crate::drive::nemesis::plan::{DiskFault, FailpointAction, MembershipChange, Target};
+    use crate::drive::nemesis::plan::{DiskFault, FailpointAction, MembershipChange};
     use crate::record::recorder::Recorder;
 
     #[derive(Debug)]

@@ -11,6 +11,7 @@
 //! | `kill`, `stop` | SIGKILL; SIGTERM, which must end with 0: of one node, the leader, a minority, a majority, the leader and a minority, all |
 //! | `pause` | SIGSTOP for less than a lease, about an election timeout, or several |
 //! | `cold` | all nodes killed at once and started again, over and over |
+//! | `bare_majority` | a minority is stopped for the whole run, and a follower is killed and started again, over and over |
 //! | `partition` | one, a split with the leader in the minority, the leader alone, ring of majorities (4 nodes and more), bridge, one way |
 //! | `link` | proxy: delay and jitter, narrow, stall; netns: loss |
 //! | `power` | SIGKILL of a fault build, whose unsynced writes die with it: one, a minority, all |
@@ -80,6 +81,8 @@ pub enum Nemesis {
     Pause,
     /// All nodes killed and started again, in a loop.
     Cold,
+    /// A minority stays down, while a follower that the majority needs is killed and started again.
+    BareMajority,
     /// Nodes that do not hear each other.
     Partition,
     /// Slow, narrow, stalling or lossy links.
@@ -166,6 +169,7 @@ impl Nemesis {
             Self::Stop => "stop",
             Self::Pause => "pause",
             Self::Cold => "cold",
+            Self::BareMajority => "bare_majority",
             Self::Partition => "partition",
             Self::Link => "link",
             Self::Power => "power",

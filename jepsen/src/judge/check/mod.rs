@@ -211,12 +211,19 @@ impl Evidence {
         let mut dumps = dump::read_all(dir)?;
         for dump in &mut dumps {
             dump.since(metadata.baseline);
+            // The steady buyers are not clients of the workload, so no operation explains their orders.
+            dump.leave_out(&metadata.steady_product.as_deref().into_iter().collect());
         }
         let mut evidence = Self::of(metadata, history, dumps)?;
         (evidence.logs, evidence.inspected) = (node_log::scan(dir)?, inspect::read(dir)?);
         evidence.charges = payment::read(dir)?;
         evidence.call_offs = crate::record::call_off::read(dir)?;
         evidence.copies = copy::read(dir)?;
+        if let Some(product) = &evidence.metadata.steady_product {
+            for restored in evidence.copies.iter_mut().filter_map(|it| it.restored.as_mut()) {
+                restored.ledger.retain(|row| row.pool != *product);
+            }
+        }
         Ok(evidence)
     }
 
@@ -326,9 +333,10 @@ fn has_pages(test: &RunMetadata) -> bool {
     test.workload == "pages"
 }
 
-/// Checks whether the run measures availability, with steady purchases on a wide-area network.
+/// Checks whether somebody buys steadily during the run: its steady buyers, or on distant hosts the
+/// clients of `clicks`.
 fn measures_availability(test: &RunMetadata) -> bool {
-    test.workload == "clicks" && test.network == "wan"
+    test.steady_product.is_some() || (test.workload == "clicks" && test.network == "wan")
 }
 
 /// Runs whose clients are told of everything that changes sales or products.

@@ -50,7 +50,7 @@ fn insert(run: &mut Run, ms: u64, mut line: Value) {
 }
 
 /// Adds a nemesis event named `f` to the history at the time `ms`.
-fn event_at(run: &mut Run, ms: u64, f: &str, value: Value) {
+pub(super) fn event_at(run: &mut Run, ms: u64, f: &str, value: Value) {
     let mut line = json!({"p": "nemesis", "type": "info", "f": f});
     line["value"] = value;
     insert(run, ms, line);
@@ -58,7 +58,8 @@ fn event_at(run: &mut Run, ms: u64, f: &str, value: Value) {
 
 /// Adds the result of probing `node` to the history at the time `ms`.
 fn probe(run: &mut Run, ms: u64, node: &str, ready: bool, (term, leader): (u64, &str)) {
-    let probe = Probe { node: node.into(), ready, term, leader: Some(leader.into()) };
+    let leader = Some(leader.into());
+    let probe = Probe { node: node.into(), ready, term, leader, voters: Vec::new() };
     event_at(run, ms, PROBE, json!(probe));
 }
 

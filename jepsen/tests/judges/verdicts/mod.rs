@@ -11,6 +11,7 @@ mod coverage;
 mod draw;
 mod fixture;
 mod line;
+mod majority;
 mod nodes;
 mod once;
 mod outcome;

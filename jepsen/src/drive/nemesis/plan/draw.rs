@@ -2,17 +2,13 @@
 
 use super::fault::{Fault, PlannedFault};
 use super::parameters::draw_fault;
-use super::{DrawnPlan, PlanRequest, Target, wan};
+use super::{CALM_MS, DrawnPlan, FIRST_MS, PlanRequest, Target, bare_majority, wan};
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
 use crate::seed::Seed;
 
-/// The clients have started by then.
-pub(super) const FIRST_MS: (u64, u64) = (2_500, 3_500);
 /// Time from the start of one fault to the start of the next.
 const GAP_MS: (u64, u64) = (5_000, 8_000);
-/// Time after the last fault is healed.
-pub(super) const CALM_MS: u64 = 1_500;
 /// Time from the end of a fault to the start of the next one on its track.
 const BREATH_MS: u64 = 1_500;
 /// A run must show one mode for every this many seconds.
@@ -24,6 +20,7 @@ pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'s
     match nemesis {
         Nemesis::None
         | Nemesis::Chaos
+        | Nemesis::BareMajority
         | Nemesis::Distance
         | Nemesis::Blip
         | Nemesis::ClosedPort
@@ -61,6 +58,9 @@ pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'s
 pub fn draw(request: &PlanRequest) -> DrawnPlan {
     if request.nemesis.is_wan() {
         return wan::plan(request);
+    }
+    if request.nemesis == Nemesis::BareMajority {
+        return bare_majority::plan(request);
     }
     let mut drawn = DrawnPlan::default();
     let tracks: Vec<Vec<Nemesis>> = match request.nemesis {

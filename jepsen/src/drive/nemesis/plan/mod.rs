@@ -5,6 +5,7 @@
 //! Every fault ends before the run does. Disks are destroyed one at a time, and a destroyed disk is
 //! replaced before the next one, because a minority of three nodes is one.
 
+mod bare_majority;
 mod draw;
 mod fault;
 mod parameters;
@@ -24,6 +25,11 @@ pub use self::fault::{
     PlannedFault, Replacement,
 };
 pub use self::target::Target;
+
+/// The range of times for the first fault. The clients have started by then.
+const FIRST_MS: (u64, u64) = (2_500, 3_500);
+/// Time after the last fault is healed.
+const CALM_MS: u64 = 1_500;
 
 /// What a plan is drawn for.
 #[derive(Clone, Debug)]

@@ -167,12 +167,13 @@ pub(super) fn draw_fault(
         }
         Nemesis::Recover => (named, (500, 1_500), Fault::Recover),
         Nemesis::Certs => (named, (1_000, 2_500), Fault::Certs),
-        Nemesis::Distance
+        Nemesis::BareMajority
+        | Nemesis::Distance
         | Nemesis::Blip
         | Nemesis::ClosedPort
         | Nemesis::LargePackets
         | Nemesis::SlowNode
-        | Nemesis::Vanish => unreachable!("the faults of distant hosts are not drawn"),
+        | Nemesis::Vanish => unreachable!("these nemeses have fixed plans"),
     };
     PlannedFault { at_ms, lasts_ms: seed.between(lasts.0, lasts.1), target, node, fault }
 }

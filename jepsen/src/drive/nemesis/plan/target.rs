@@ -14,7 +14,7 @@ pub enum Target {
     Majority,
     /// The leader.
     Leader,
-    /// The node after the leader.
+    /// The next node after the leader that has no other fault.
     Follower,
     /// The leader, and a minority of the others.
     LeaderAndMinority,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::ValueEnum as _;
 
-use super::draw::{CALM_MS, FIRST_MS, modes};
+use super::draw::modes;
 use super::*;
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
@@ -58,6 +58,19 @@ fn every_plan_is_long_enough_and_ends_healed() {
         }
     }
     assert_eq!(draw(&request(Nemesis::None, 60, 1)), DrawnPlan::default());
+}
+
+#[test]
+fn a_bare_majority_loses_a_follower_every_ten_seconds_while_the_minority_is_down() {
+    let drawn = draw(&request(Nemesis::BareMajority, 310, 1));
+    let (minority, kills) = drawn.faults.split_first().unwrap();
+    assert_eq!(kills.len(), 30);
+    for kill in kills {
+        assert!(kill.at_ms > minority.at_ms, "{kill:?}");
+        assert!(kill.at_ms + kill.lasts_ms < minority.at_ms + minority.lasts_ms, "{kill:?}");
+    }
+    let too_short = draw(&request(Nemesis::BareMajority, 15, 1));
+    assert_eq!(too_short.missing, ["bare_majority needs 20 s and three nodes"]);
 }
 
 #[test]

@@ -1,112 +1,54 @@
-//! Availability: while a majority of the nodes can reach each other, the shop sells.
+//! Availability: while a healthy majority of the nodes can talk, the shop sells.
 //!
-//! - A purchase at a node that says it is ready succeeds within [`BOUND`], at the first attempt. So
-//!   does the read of its order.
-//! - Some node is ready.
-//! - There is no election.
-//!
-//! A fault suspends all three for its [grace period](grace), in which buyers retry with their keys.
-//! Even then, a purchase does not stay with the old leader once its node knows the new one.
+//! `majority` judges every run by its steady buyers. The workload `clicks` on distant hosts has
+//! buyers of its own and a single fault, so `distant` can ask more of it.
 
-mod figures;
-mod timeline;
+mod distant;
+mod majority;
 
 use std::time::Duration;
 
-use self::timeline::{Request, Timeline, seconds};
 use super::{Evidence, Finding};
+use crate::record::history::{Event, History};
+use crate::record::probe::{PROBE, Probe};
+use crate::record::run_event::{NOT_RECOVERED, RECOVERED};
 
-/// The time limit of a purchase. Nodes give up after 3 s; the rest is for a busy machine.
+/// The time limit of a purchase. The product promises 3 s; the rest is for a busy machine.
 pub const BOUND: Duration = Duration::from_secs(5);
-/// How long after a new leader is known a purchase may still fail because of the old one.
-const FOLLOW: Duration = Duration::from_millis(1_500);
-
-/// Returns the grace period: how long the cluster may take to recover from this nemesis's fault.
-fn grace(nemesis: &str) -> Duration {
-    Duration::from_secs(match nemesis {
-        "distance" | "blip" => 0,
-        // Enough for the probe to see that the node was killed. Its restart gets no grace period.
-        "slow_node" => 1,
-        // The leader must notice and give way, and the others must elect a new one.
-        _ => 8,
-    })
-}
 
 /// Judges the run.
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("availability");
-    let timeline = Timeline::of(evidence, grace(&evidence.metadata.nemesis));
-    for figure in figures::all(&timeline) {
-        finding.note(figure);
+    if evidence.metadata.steady_product.is_some() {
+        majority::check(&evidence.history, &mut finding);
+    } else {
+        distant::check(evidence, &mut finding);
     }
-    ready_nodes_serve(&timeline, &mut finding);
-    purchases_follow_the_leader(&timeline, &mut finding);
-    some_node_is_ready(&timeline, &mut finding);
-    no_needless_election(&timeline, &mut finding);
     finding
 }
 
-/// Checks that requests to ready nodes succeeded within `BOUND`, except in the grace period. The
-/// verdict is unknown if no such purchase was made during the fault.
-fn ready_nodes_serve(timeline: &Timeline<'_>, finding: &mut Finding) {
-    let is_promised = |it: &&Request<'_>| it.at_ready_node && !timeline.is_in_grace(it.from, it.to);
-    let has_failed = |it: &&Request<'_>| !it.succeeded || it.to.saturating_sub(it.from) > BOUND;
-    for (name, requests) in [("purchases", &timeline.purchases), ("reads", &timeline.reads)] {
-        let promised = || requests.iter().filter(is_promised);
-        finding.checked += promised().count() as u64;
-        let what = format!("{name} at a node that said it was ready failed or took over {BOUND:?}");
-        report(&promised().filter(has_failed).collect::<Vec<_>>(), &what, finding);
-    }
-    let is_under_fault =
-        |at| timeline.fault.as_ref().is_some_and(|fault| (fault.from..fault.to).contains(&at));
-    if !timeline.purchases.iter().filter(is_promised).any(|it| is_under_fault(it.from)) {
-        finding
-            .unknown("no purchase went to a ready node during the fault, after its grace period");
-    }
+/// Returns when the clients stopped buying, counted from the start of the run.
+fn end_of_load(history: &History) -> Duration {
+    let events = &history.faults;
+    let done = events.iter().find(|it| [RECOVERED, NOT_RECOVERED].contains(&it.f.as_str()));
+    done.or(events.last()).map(time).unwrap_or_default()
 }
 
-/// Reports in-flight purchases that failed more than `FOLLOW` after their healthy node had learned
-/// of the new leader.
-fn purchases_follow_the_leader(timeline: &Timeline<'_>, finding: &mut Finding) {
-    let is_stuck = |it: &&Request<'_>| {
-        let known = timeline.knew_new_leader(it.node).filter(|_| !timeline.is_faulty(it.node));
-        !it.succeeded && known.is_some_and(|known| it.from < known && it.to > known + FOLLOW)
-    };
-    let what =
-        format!("purchases in flight failed over {FOLLOW:?} after their node knew the new leader");
-    report(&timeline.purchases.iter().filter(is_stuck).collect::<Vec<_>>(), &what, finding);
+/// Returns each change of a node's state that a probe saw, with its time.
+fn probes(history: &History) -> Vec<(Duration, Probe)> {
+    let probe = |it: &Event| Some((time(it), serde_json::from_value(it.value.clone()).ok()?));
+    history.faults.iter().filter(|it| it.f == PROBE).filter_map(probe).collect()
 }
 
-/// Adds one violation to `finding` that counts the `wrong` requests and names the first, if there
-/// are any.
-fn report(wrong: &[&Request<'_>], what: &str, finding: &mut Finding) {
-    let Some(Request { node, from, .. }) = wrong.first() else { return };
-    let (count, at) = (wrong.len(), seconds(*from));
-    let note = format!("{count} {what}; the first went to {node} at {at}");
-    finding.wrong_at(nanoseconds(*from), note);
-}
-
-/// Reports a violation if no node was ready at some time outside the grace period.
-fn some_node_is_ready(timeline: &Timeline<'_>, finding: &mut Finding) {
-    let mut outages = timeline.outages().into_iter();
-    let is_excused = |from, to| timeline.is_in_grace(from, from) && timeline.is_in_grace(to, to);
-    if let Some((from, to)) = outages.find(|(from, to)| !is_excused(*from, *to)) {
-        let note = format!("no node was ready from {} to {}", seconds(from), seconds(to));
-        finding.wrong_at(nanoseconds(from), note);
-    }
-}
-
-/// Reports a violation if there was an election outside the grace period.
-fn no_needless_election(timeline: &Timeline<'_>, finding: &mut Finding) {
-    let mut needless = timeline.elections();
-    needless.retain(|(at, _)| !timeline.is_in_grace(*at, *at));
-    if let Some((at, term)) = needless.first() {
-        let (count, when) = (needless.len(), seconds(*at));
-        let note = format!("{count} needless elections; the first is of term {term}, at {when}");
-        finding.wrong_at(nanoseconds(*at), note);
-    }
+const fn time(event: &Event) -> Duration {
+    Duration::from_nanos(event.t)
 }
 
 fn nanoseconds(at: Duration) -> Option<u64> {
     at.as_nanos().try_into().ok()
+}
+
+/// Formats a duration in seconds with one decimal, such as `1.3 s`.
+fn seconds(time: Duration) -> String {
+    format!("{:.1} s", time.as_secs_f64())
 }

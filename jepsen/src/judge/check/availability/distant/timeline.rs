@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::judge::check::Evidence;
-use crate::record::history::{Attempt, End, Event};
-use crate::record::probe::{PROBE, Probe};
-use crate::record::run_event::{NOT_RECOVERED, RECOVERED};
+use crate::judge::check::availability::{end_of_load, probes, time};
+use crate::record::history::{Attempt, End};
+use crate::record::probe::Probe;
 
 pub(super) struct Timeline<'e> {
     pub(super) fault: Option<Fault>,
@@ -45,13 +45,11 @@ impl<'e> Timeline<'e> {
     /// Extracts the timeline from a run's history. `grace` is the length of the fault's grace
     /// period.
     pub(super) fn of(evidence: &'e Evidence, grace: Duration) -> Self {
-        let (events, attempts) = (&evidence.history.faults, &evidence.history.attempts);
-        let done = events.iter().find(|it| [RECOVERED, NOT_RECOVERED].contains(&it.f.as_str()));
-        let end = done.or(events.last()).map(time).unwrap_or_default();
-        let probe = |it: &Event| Some((time(it), serde_json::from_value(it.value.clone()).ok()?));
+        let attempts = &evidence.history.attempts;
+        let end = end_of_load(&evidence.history);
         let mut timeline = Self {
             fault: Fault::of(evidence, end),
-            probes: events.iter().filter(|it| it.f == PROBE).filter_map(probe).collect(),
+            probes: probes(&evidence.history),
             purchases: Vec::new(),
             reads: Vec::new(),
             grace,
@@ -151,13 +149,4 @@ impl Fault {
             node: begin.only_node().map(str::to_owned),
         })
     }
-}
-
-const fn time(event: &Event) -> Duration {
-    Duration::from_nanos(event.t)
-}
-
-/// Formats a duration in seconds with one decimal, such as `1.3 s`.
-pub(super) fn seconds(time: Duration) -> String {
-    format!("{:.1} s", time.as_secs_f64())
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::timeline::{Fault, Request, Timeline, seconds};
+use super::timeline::{Fault, Request, Timeline};
+use crate::judge::check::availability::seconds;
 
 /// Returns report lines on failed purchases, pauses in sales, elections and the course of the
 /// fault.
