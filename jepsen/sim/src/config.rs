@@ -140,20 +140,41 @@ impl Config {
         Self {
             nodes: 3,
             faults: Vec::new(),
-            latency_ms: (round_trip_ms / 2, round_trip_ms / 2 + 1),
-            heartbeat: defaults.heartbeat,
-            election: (defaults.election_min, defaults.election_max),
-            rpc_timeout: defaults.rpc_timeout,
             snapshot_entries: defaults.snapshot_entries,
             retain_entries: defaults.retain_entries,
             admission_queue: defaults.admission_queue,
             workload: Kind::OrdersOnce,
-            ..Self::draw(seed)
+            ..Self::draw(seed).with_default_timings(round_trip_ms)
         }
     }
 
-    /// Draws the plan of a seed.
+    /// Draws the plan of a seed. Half of the seeds get the timings for which the product promises
+    /// availability: its defaults, and round trips of up to 40 ms.
     pub fn draw(seed: u64) -> Self {
+        let config = Self::with_drawn_timings(seed);
+        let mut rng = Rng::of(seed, 7);
+        if rng.per_mille(500) { config.with_default_timings(rng.magnitude(2, 38)) } else { config }
+    }
+
+    /// Stretches a time limit that the product promises for its default timings, if this cluster
+    /// has longer election timeouts.
+    pub fn scaled(&self, limit: Duration) -> Duration {
+        let default = Options::new("", PathBuf::new()).election_max;
+        limit.mul_f64(self.election.1.div_duration_f64(default).max(1.0))
+    }
+
+    fn with_default_timings(self, round_trip_ms: u64) -> Self {
+        let defaults = Options::new("", PathBuf::new());
+        Self {
+            latency_ms: (round_trip_ms / 2, round_trip_ms / 2 + 1),
+            heartbeat: defaults.heartbeat,
+            election: (defaults.election_min, defaults.election_max),
+            rpc_timeout: defaults.rpc_timeout,
+            ..self
+        }
+    }
+
+    fn with_drawn_timings(seed: u64) -> Self {
         let mut rng = Rng::of(seed, 1);
         let latency = rng.between(1, 3);
         let latency_ms = (latency, latency + rng.between(0, 5));

@@ -87,13 +87,14 @@ pub async fn sell_out(
     Ok(())
 }
 
-/// Writes what every node shows in the end.
+/// Writes what every node shows in the end, without the orders of the product `left_out`.
 pub async fn dump(
     client: &mut Client,
     staff: &str,
     nodes: usize,
     sales: &[Sale],
     products: &[String],
+    left_out: &str,
     dir: &Path,
 ) -> anyhow::Result<()> {
     let place = dir.join("dump");
@@ -120,7 +121,7 @@ pub async fn dump(
         let orders = client.list(at, staff, "/v1/admin/orders").await?;
         let events = client.list(at, staff, "/v1/admin/events").await.ok();
         let ledger = client.list(at, staff, "/v1/admin/stock-ledger").await.ok();
-        let dump = Dump {
+        let mut dump = Dump {
             hash: hashes.get(&name).cloned(),
             node: name.clone(),
             revision,
@@ -132,6 +133,7 @@ pub async fn dump(
             ledger: ledger.map(|rows| rows.iter().filter_map(ledger_row).collect()),
             products: goods,
         };
+        dump.leave_out(&[left_out].into());
         write_json(&place.join(format!("{name}.json")), &dump)?;
     }
     Ok(())

@@ -12,6 +12,7 @@ use firstcome_sim_disk::Policy;
 
 use crate::cluster::Cluster;
 use crate::config::{Config, Fault};
+use crate::net::Link;
 use crate::operator::{Operator, ReplacementState};
 use crate::rng::Rng;
 use crate::time::{TICK, ns};
@@ -30,6 +31,19 @@ enum Undo {
     Pace(usize),
     Clock(usize),
     SlowNode(usize),
+}
+
+impl Undo {
+    /// Returns whether its fault hits these machines, or a link between two of them.
+    fn hits(self, machines: &[usize]) -> bool {
+        match self {
+            Self::Cut(from, to) | Self::Latency(from, to) => {
+                machines.contains(&from) && machines.contains(&to)
+            }
+            Self::Resets => true,
+            Self::Pace(at) | Self::Clock(at) | Self::SlowNode(at) => machines.contains(&at),
+        }
+    }
 }
 
 /// Breaks things.
@@ -92,7 +106,8 @@ impl Nemesis {
             let gap = self.rng.magnitude(self.config.gap_ms / 4 + 1, self.config.gap_ms * 2);
             self.next_at = now + ns(Duration::from_millis(gap));
             if let Some(fault) = self.rng.pick(&self.config.faults.clone()) {
-                self.strike(cluster, fault, now);
+                let victim = self.victim(cluster);
+                self.strike_at(cluster, fault, victim);
             }
         }
         Ok(())
@@ -111,21 +126,77 @@ impl Nemesis {
 
     /// Undoes every fault and starts every machine; nothing is broken afterwards.
     pub fn heal(&mut self, cluster: &mut Cluster) {
-        cluster.trace.event("nemesis", "heals everything");
+        let all: Vec<usize> = (0..cluster.hosts.len()).collect();
+        self.heal_only(cluster, &all);
+    }
+
+    /// Undoes the faults of these machines and of the links between them, and starts their nodes.
+    /// The other faults stay until [`Self::tick`] or [`Self::heal`] is called.
+    pub fn heal_only(&mut self, cluster: &mut Cluster, machines: &[usize]) {
+        cluster.trace.event("nemesis", &format!("heals {}", names(machines)));
         let now = cluster.time.now();
-        for (_, undo) in std::mem::take(&mut self.undo) {
+        let due: Vec<_> = self.undo.extract_if(.., |(_, undo)| undo.hits(machines)).collect();
+        for (_, undo) in due {
             self.undo_one(cluster, undo);
         }
-        self.slow.clear();
         self.trap_until = 0;
         self.ballot_until = 0;
         self.doomed.clear();
-        for host in &mut cluster.hosts {
+        for &at in machines {
+            let host = &mut cluster.hosts[at];
             host.disk.fail_call(0, 0);
             host.paused_until = 0;
             if host.start_at.is_some() {
                 host.start_at = Some(now);
             }
+        }
+    }
+
+    /// Gives a machine one more fault, which lasts until everything is healed.
+    pub fn strike_for_good(&mut self, cluster: &mut Cluster, victim: usize) {
+        let others: Vec<usize> = (0..cluster.hosts.len()).filter(|at| *at != victim).collect();
+        let inward: Vec<_> = others.iter().map(|other| (*other, victim)).collect();
+        let outward: Vec<_> = others.iter().map(|other| (victim, *other)).collect();
+        let mut links = [inward.clone(), outward].concat();
+        let what = match self.rng.below(12) {
+            0 => return Self::stop_for_good(cluster, victim, None),
+            1..=3 => {
+                let policy = self.policy();
+                return Self::stop_for_good(cluster, victim, Some(policy));
+            }
+            4 => {
+                cluster.hosts[victim].paused_until = u64::MAX;
+                "stands still"
+            }
+            5..=7 => {
+                links.retain(|_| self.rng.per_mille(300));
+                self.block_for_good(cluster, &links, |link| link.cut = true);
+                &format!("has the cut links {links:?}")
+            }
+            8 => {
+                self.block_for_good(cluster, &inward, |link| link.port_closed = true);
+                "has a closed port"
+            }
+            9 => {
+                self.block_for_good(cluster, &links, |link| link.drops_large = true);
+                "loses large packets"
+            }
+            10 => return self.strike_at(cluster, Fault::Clock, victim),
+            _ => return self.strike_at(cluster, Fault::SlowDisk, victim),
+        };
+        cluster.trace.event("nemesis", &format!("{} {what} for good", names(&[victim])));
+    }
+
+    /// Stops a node until it is healed. With `lost`, its machine loses power too.
+    pub fn stop_for_good(cluster: &mut Cluster, at: usize, lost: Option<Policy>) {
+        cluster.stop(at, lost);
+        cluster.hosts[at].start_at = Some(u64::MAX);
+    }
+
+    fn block_for_good(&mut self, cluster: &Cluster, links: &[(usize, usize)], how: fn(&mut Link)) {
+        for &(from, to) in links {
+            cluster.net.change(from, to, how);
+            self.undo.push((u64::MAX, Undo::Cut(from, to)));
         }
     }
 
@@ -172,7 +243,11 @@ impl Nemesis {
     fn undo_one(&mut self, cluster: &mut Cluster, undo: Undo) {
         let all = 0..cluster.hosts.len();
         match undo {
-            Undo::Cut(from, to) => cluster.net.change(from, to, |link| link.cut = false),
+            Undo::Cut(from, to) => cluster.net.change(from, to, |link| {
+                link.cut = false;
+                link.port_closed = false;
+                link.drops_large = false;
+            }),
             Undo::Latency(from, to) => {
                 cluster.net.change(from, to, |link| link.extra = Duration::ZERO);
             }
@@ -265,8 +340,8 @@ impl Nemesis {
         }
     }
 
-    fn strike(&mut self, cluster: &mut Cluster, fault: Fault, now: u64) {
-        let victim = self.victim(cluster);
+    fn strike_at(&mut self, cluster: &mut Cluster, fault: Fault, victim: usize) {
+        let now = cluster.time.now();
         let count = cluster.hosts.len();
         let later = |time: Duration| now + ns(time);
         let name = format!("n{}", victim + 1);
@@ -402,8 +477,7 @@ impl Nemesis {
                 self.undo.push((until, Undo::Cut(from, to)));
             }
         }
-        let names: Vec<String> = here.iter().map(|at| format!("n{}", at + 1)).collect();
-        let text = format!("{kind} {}, one way: {one_way}", names.join(" "));
+        let text = format!("{kind} {}, one way: {one_way}", names(&here));
         cluster.trace.event("nemesis", &text);
     }
 
@@ -438,4 +512,9 @@ impl Nemesis {
             trace.event(&name, &format!("was asked for a {fault:?}: {done}"));
         }));
     }
+}
+
+/// Returns the names of these machines, separated by spaces.
+pub fn names(machines: &[usize]) -> String {
+    machines.iter().map(|at| format!("n{}", at + 1)).collect::<Vec<_>>().join(" ")
 }

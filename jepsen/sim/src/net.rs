@@ -30,11 +30,19 @@ const WINDOW_BYTES: usize = 256 << 10;
 /// TCP tries again about so long after a loss.
 const RETRY_MS: (u64, u64) = (1, 400);
 
+/// The largest write that passes a link with a wrong MTU.
+const SMALL_BYTES_MAX: usize = 1400;
+
 /// One direction between two machines.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Link {
     /// Nothing gets through.
     pub cut: bool,
+    /// A firewall drops the connections that are dialled in this direction. Those that the other
+    /// machine dials still work.
+    pub port_closed: bool,
+    /// A connection stands still from its first large write on.
+    pub drops_large: bool,
     /// Added to every message.
     pub extra: Duration,
     /// Of a thousand writes so many break the connection.
@@ -43,9 +51,17 @@ pub struct Link {
     open_from: u64,
 }
 
+impl Link {
+    const fn holds_back(self) -> bool {
+        self.cut || self.port_closed || self.drops_large
+    }
+}
+
 struct Pipe {
     from: usize,
     to: usize,
+    /// The machine that dialled its connection, and the one that accepted it.
+    dialled: (usize, usize),
     /// When it arrives, and what.
     chunks: VecDeque<(u64, Bytes)>,
     bytes: usize,
@@ -62,10 +78,11 @@ struct Pipe {
 }
 
 impl Pipe {
-    fn new(from: usize, to: usize) -> Arc<Mutex<Self>> {
+    fn new(from: usize, to: usize, dialled: (usize, usize)) -> Arc<Mutex<Self>> {
         Arc::new(Mutex::new(Self {
             from,
             to,
+            dialled,
             chunks: VecDeque::new(),
             bytes: 0,
             last_at: 0,
@@ -143,18 +160,35 @@ impl Net {
         let inner = &mut *inner;
         let pause = inner.rng.magnitude(RETRY_MS.0, RETRY_MS.1);
         let Some(link) = inner.links.get_mut(from).and_then(|row| row.get_mut(to)) else { return };
-        let was_cut = link.cut;
+        let held_back = link.holds_back();
         change(link);
-        if was_cut && !link.cut {
+        if held_back && !link.holds_back() {
             link.open_from = self.time.now() + ns(Duration::from_millis(pause));
             inner.pipes.retain(|pipe| pipe.strong_count() > 0);
             for pipe in inner.pipes.iter().filter_map(Weak::upgrade) {
                 let mut pipe = pipe.lock();
-                if (pipe.from, pipe.to) == (from, to) {
+                if (pipe.from, pipe.to) == (from, to) || pipe.dialled == (from, to) {
                     pipe.wake();
                 }
             }
         }
+    }
+
+    /// Sets the shortest and the longest latency of all links, in ms.
+    pub fn set_latency(&self, latency_ms: (u64, u64)) {
+        self.inner.lock().latency_ms = latency_ms;
+    }
+
+    /// Returns whether everything gets through between two machines, in both directions.
+    pub fn is_clear(&self, one: usize, other: usize) -> bool {
+        let inner = self.inner.lock();
+        let links = [Self::link(&inner, one, other), Self::link(&inner, other, one)];
+        links.iter().all(|link| !link.holds_back() && link.open_from <= self.time.now())
+    }
+
+    /// Returns whether a machine is without power.
+    pub fn is_dark(&self, machine: usize) -> bool {
+        self.inner.lock().dark.get(machine).copied().unwrap_or(true)
     }
 
     /// Breaks every connection of a machine, or of all.
@@ -209,7 +243,8 @@ impl Net {
         loop {
             let (arrives, passes) = {
                 let mut inner = self.inner.lock();
-                let cut = Self::link(&inner, from, to).cut || Self::link(&inner, to, from).cut;
+                let there = Self::link(&inner, from, to);
+                let cut = there.cut || there.port_closed || Self::link(&inner, to, from).cut;
                 let dark = inner.dark.get(to).copied().unwrap_or(true);
                 (Self::arrival(&mut inner, from, to, self.time.here()), !cut && !dark)
             };
@@ -233,7 +268,8 @@ impl Net {
     }
 
     fn open(self: &Arc<Self>, inner: &mut Inner, from: usize, to: usize, port: &Port) -> Stream {
-        let (there, back) = (Pipe::new(from, to), Pipe::new(to, from));
+        let there = Pipe::new(from, to, (from, to));
+        let back = Pipe::new(to, from, (from, to));
         inner.pipes.extend([Arc::downgrade(&there), Arc::downgrade(&back)]);
         let end = |machine, incoming: &PipeRef, outgoing: &PipeRef| Stream {
             net: Arc::clone(self),
@@ -303,10 +339,11 @@ impl AsyncRead for Stream {
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let this = &mut *self;
-        let link = {
+        let (link, is_firewalled) = {
             let pipe = this.incoming.lock();
             let inner = this.net.inner.lock();
-            Net::link(&inner, pipe.from, pipe.to)
+            let dialled = Net::link(&inner, pipe.dialled.0, pipe.dialled.1);
+            (Net::link(&inner, pipe.from, pipe.to), dialled.port_closed)
         };
         let mut pipe = this.incoming.lock();
         if pipe.reset {
@@ -314,7 +351,11 @@ impl AsyncRead for Stream {
         }
         let head = pipe.chunks.front().map(|(at, _)| *at);
         pipe.reader = Some(cx.waker().clone());
-        let Some(at) = head.or(pipe.fin).filter(|_| !link.cut) else { return Poll::Pending };
+        let is_large = pipe.chunks.front().is_some_and(|(_, it)| it.len() > SMALL_BYTES_MAX);
+        if link.cut || is_firewalled || (link.drops_large && is_large) {
+            return Poll::Pending;
+        }
+        let Some(at) = head.or(pipe.fin) else { return Poll::Pending };
         let at = at.max(link.open_from);
         if at > this.net.time.here() {
             let at = this.net.time.instant(at);
@@ -409,8 +450,7 @@ impl Stream {
 impl Drop for Stream {
     fn drop(&mut self) {
         self.incoming.lock().orphaned = true;
-        let silent = self.net.inner.lock().dark.get(self.machine).copied().unwrap_or(true);
-        if !silent {
+        if !self.net.is_dark(self.machine) {
             self.finish();
         }
     }

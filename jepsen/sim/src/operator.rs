@@ -46,6 +46,8 @@ pub struct ReplacementState {
     pub gone: Mutex<Vec<usize>>,
     /// The machine whose member is being replaced.
     pub busy: Mutex<Option<usize>>,
+    /// Whether any replacement was wished for. One that was given up may still take effect.
+    pub has_begun: AtomicBool,
     /// No further replacements are wished for.
     pub closed: AtomicBool,
     /// How many members were replaced.
@@ -269,6 +271,7 @@ impl Operator {
     pub fn wish(replacement: &ReplacementState, at: usize) {
         if !replacement.closed.load(Ordering::Relaxed) && !Self::is_needed(replacement) {
             *replacement.wish.lock() = Some(at);
+            replacement.has_begun.store(true, Ordering::Relaxed);
         }
     }
 }

@@ -4,14 +4,11 @@
 //! at the first attempt. When the leader's machine vanishes, one election is enough.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use firstcome_jepsen::record::http::Request;
-use firstcome_jepsen::record::recorder::Recorder;
 use firstcome_sim_disk::Policy;
-use parking_lot::Mutex;
 use serde_json::json;
 
 use super::{CLOSE_LIMIT, RECOVERY_LIMIT, Run, START_LIMIT, people};
@@ -88,15 +85,7 @@ impl Shop {
     /// Creates the product and the customers' tokens in a running cluster.
     fn open(mut run: Run) -> anyhow::Result<Self> {
         let (staff, customers) = people(&run.config)?;
-        let context = Arc::new(ClientContext {
-            time: run.cluster.time.clone(),
-            endpoints: Arc::clone(&run.cluster.endpoints),
-            recorder: Recorder::with_clock(std::io::sink(), "distance", || 0)?,
-            workload: Mutex::new(None),
-            over: AtomicBool::new(false),
-            think_ms: 0,
-            deadline: PATIENCE,
-        });
+        let context = run.unrecorded_clients(PATIENCE)?;
         let mut client = Client::new(&context, Rng::of(run.config.seed, 20_000), None);
         let (product, _) = run.job("the shop is set up", CLOSE_LIMIT, async move {
             final_phase::set_up(&mut client, &staff).await

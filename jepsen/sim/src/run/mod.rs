@@ -1,6 +1,8 @@
-//! One run: form a cluster, break it while clients buy, heal it, see that it comes back, judge.
+//! One run: form a cluster, break it while clients buy, see that a healthy majority sells, heal the
+//! rest, see that it comes back, judge.
 
 pub mod distance;
+mod liveness;
 
 use std::fs::File;
 use std::future::Future;
@@ -18,6 +20,7 @@ use firstcome_jepsen::judge::check::{Evidence, RunMetadata, Verdict, judge};
 use firstcome_jepsen::record::invocation::Customer;
 use firstcome_jepsen::record::json_file::write_json;
 use firstcome_jepsen::record::payment::Provider;
+use firstcome_jepsen::record::purchase;
 use firstcome_jepsen::record::recorder::Recorder;
 use firstcome_jepsen::record::run_event::{RECOVERED, SOLD_OUT_PHASE};
 use firstcome_raft::StartError;
@@ -29,6 +32,7 @@ use serde_json::{Value, json};
 use tokio::runtime::{Builder, RngSeed, Runtime};
 use xxhash_rust::xxh3::xxh3_64;
 
+use self::liveness::Buyers;
 use crate::client::{Client, ClientContext};
 use crate::cluster::{Cluster, Ended};
 use crate::config::Config;
@@ -205,6 +209,16 @@ impl Run {
         let (product, opens_at) = self.job("the shop is set up", CLOSE_LIMIT, async move {
             final_phase::set_up(&mut first, &for_staff).await
         })?;
+        let mut first = client(20_004);
+        let create = purchase::create_product(&staff, "liveness");
+        let created =
+            self.job("the buyers of the liveness phase have a product", CLOSE_LIMIT, {
+                async move { first.retry_until_done(0, &create).await }
+            })?;
+        let buyers = Buyers {
+            product: created["id"].as_str().context("a product without id")?.to_owned(),
+            tokens: fresh.iter().map(|customer| customer.token.clone()).collect(),
+        };
         let mail = workload::Mailbox::default();
         let setting = WorkloadConfig {
             seed,
@@ -234,7 +248,8 @@ impl Run {
         drop(self.client_runtime.runtime.spawn(operator.work()));
 
         self.cluster.disks_lie.store(lying_disks, Ordering::Relaxed);
-        self.chaos()?;
+        self.chaos(self.config.chaos)?;
+        self.liveness(&buyers)?;
         self.nemesis.heal(&mut self.cluster);
         context.recorder.record_event("heal", Value::Null);
         let healed = self.cluster.time.now();
@@ -244,8 +259,9 @@ impl Run {
         self.until("the operator is done", CLOSE_LIMIT, |run| {
             !Operator::is_needed(&run.replacement)
         })?;
-        self.replacement.closed.store(true, Ordering::Relaxed);
         self.until("every member is ready", RECOVERY_LIMIT, Self::is_ready)?;
+        // The rest of the run sends many requests one after another, and has no faults.
+        self.cluster.net.set_latency((1, 1));
 
         if let Some(workload) = context.workload.lock().as_mut() {
             workload.close();
@@ -289,7 +305,8 @@ impl Run {
         context.recorder.record_event(SOLD_OUT_PHASE, Value::Null);
         let (mut last, to) = (client(20_002), dir.to_owned());
         self.job("every node is dumped", CLOSE_LIMIT, async move {
-            final_phase::dump(&mut last, &staff, nodes, &sales, &products, &to).await
+            let left_out = &buyers.product;
+            final_phase::dump(&mut last, &staff, nodes, &sales, &products, left_out, &to).await
         })?;
         context.recorder.close()?;
         for at in 0..nodes {
@@ -415,8 +432,21 @@ impl Run {
         self.client_runtime.runtime.block_on(working)?.with_context(|| what.to_owned())
     }
 
-    fn chaos(&mut self) -> anyhow::Result<()> {
-        let end = self.cluster.time.now() + ns(self.config.chaos);
+    /// Returns what clients share whose requests are not part of the history.
+    fn unrecorded_clients(&self, deadline: Duration) -> anyhow::Result<Arc<ClientContext>> {
+        Ok(Arc::new(ClientContext {
+            time: self.cluster.time.clone(),
+            endpoints: Arc::clone(&self.cluster.endpoints),
+            recorder: Recorder::with_clock(std::io::sink(), "unrecorded", || 0)?,
+            workload: Mutex::new(None),
+            over: AtomicBool::new(false),
+            think_ms: 0,
+            deadline,
+        }))
+    }
+
+    fn chaos(&mut self, span: Duration) -> anyhow::Result<()> {
+        let end = self.cluster.time.now() + ns(span);
         while self.cluster.time.now() < end {
             self.nemesis.tick(&mut self.cluster)?;
             self.tick()?;
@@ -507,14 +537,20 @@ impl Run {
         write_json(&dir.join("test.json"), &test)?;
         let judgement = judge(&Evidence::read(dir)?);
         write_json(&dir.join("results.json"), &judgement)?;
+        let coverage = judgement.findings.iter().find(|it| it.checker == "coverage");
+        let did_little = coverage.is_some_and(|it| it.verdict == Verdict::Unknown);
         for finding in &judgement.findings {
             self.trace.event("judge", &format!("{}: {:?}", finding.checker, finding.verdict));
-            // A short run shows little, and a search may be too long; nothing else may be unsure.
+            // A short run shows little, and a search may be too long.
             let may_be_unsure = ["coverage", "wgl"].contains(&finding.checker.as_str());
             let notes = finding.notes.join("; ");
             match finding.verdict {
                 Verdict::True => {}
                 Verdict::Unknown if may_be_unsure => {}
+                // The summary names it, so that a sweep shows how often that happens.
+                Verdict::Unknown if did_little && finding.checked == 0 => {
+                    self.nemesis.count(&format!("nothing to check for {}", finding.checker));
+                }
                 Verdict::Unknown => {
                     self.trace.violated(&finding.checker, format!("cannot tell: {notes}"));
                 }
