@@ -18,7 +18,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::registry::DueRow;
-use crate::restore::timers_are_stopped;
+use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::values as seeded;
@@ -65,7 +65,7 @@ impl Rule for Tick {
         let dropped = expiry::run(draft, room);
         let full = retention::run(draft, room.saturating_sub(dropped));
         let next_due = draft.next_due();
-        let is_behind = is_due(next_due, draft.now()) && !timers_are_stopped(draft.base());
+        let is_behind = is_due(next_due, draft.now()) && ShopMode::of(draft.base()).runs_timers();
         Ok(Done::Ticked { more: full || is_behind, next_due })
     }
 }
@@ -73,7 +73,7 @@ impl Rule for Tick {
 /// Runs a limited batch of due timers, such as order expiries, before a command is decided. The
 /// batch is larger if `is_tick`, meaning that the command is the housekeeping command `Tick`.
 pub(crate) fn sweep(draft: &mut Draft<'_>, is_tick: bool) {
-    if !is_due(draft.base_next_due(), draft.now()) || timers_are_stopped(draft.base()) {
+    if !is_due(draft.base_next_due(), draft.now()) || !ShopMode::of(draft.base()).runs_timers() {
         return;
     }
     let (rows_max, changes_max) = if is_tick {
@@ -161,7 +161,7 @@ fn catch_up_hold(draft: &mut Draft<'_>, sale: SaleId, customer: UserId) -> bool 
 fn catch_up_order(draft: &mut Draft<'_>, id: OrderId) -> bool {
     extension::lazy::catch_up(draft, id);
     let due_at = draft.get::<Order>(id).and_then(|order| order.due_at);
-    let due_at = due_at.filter(|at| *at <= draft.now() && !timers_are_stopped(draft.base()));
+    let due_at = due_at.filter(|at| *at <= draft.now() && ShopMode::of(draft.base()).runs_timers());
     catch_up_row(draft, due_at, DueRow::Order(id))
 }
 
@@ -184,7 +184,7 @@ fn catch_up_row(draft: &mut Draft<'_>, due_at: Option<Millis>, row: DueRow) -> b
 /// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`. Returns
 /// `false` if that does not fit into this log entry.
 fn catch_up_pool(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
-    if !is_short(draft, pool, quantity) || timers_are_stopped(draft.base()) {
+    if !is_short(draft, pool, quantity) || !ShopMode::of(draft.base()).runs_timers() {
         return true;
     }
     for id in order::unpaid::overdue(draft, pool, SHORT_POOL_ORDERS_MAX) {

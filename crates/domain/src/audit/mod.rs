@@ -5,7 +5,9 @@
 //! Entries are never removed.
 
 pub mod command;
+mod members;
 pub mod row;
 pub(crate) mod rules;
 
+pub use members::is_removed_by_staff;
 pub use row::{AuditEntry, AuditHead};

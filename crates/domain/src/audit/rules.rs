@@ -125,31 +125,10 @@ impl Rule for ClusterChange {
     }
 
     fn decide(&self, _: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        Ok(Done::Noted(match &self.request {
-            ClusterRequest::AddMember { name } => {
-                field::text("/name", name, MEMBER_NAME_CHARS_MAX)?;
-                format!("add member {name}")
-            }
-            ClusterRequest::PromoteMember(id) => format!("promote member {id}"),
-            ClusterRequest::RemoveMember(id) => format!("remove member {id}"),
-            ClusterRequest::TransferLeader(Some(id)) => format!("transfer leadership to {id}"),
-            ClusterRequest::TransferLeader(None) => "transfer leadership".to_owned(),
-            ClusterRequest::MoveMember(id) => format!("change the address of member {id}"),
-            ClusterRequest::DemoteMember(id) => format!("demote member {id}"),
-            ClusterRequest::ReplaceMember(old, new) => format!("replace member {old} with {new}"),
-            ClusterRequest::DrainMember(id) => format!("drain member {id}"),
-            ClusterRequest::UndrainMember(id) => format!("undrain member {id}"),
-            ClusterRequest::Backup(id) => format!("download a backup from member {id}"),
-            ClusterRequest::ReloadCertificates => "reload certificates".to_owned(),
-            ClusterRequest::ReleaseRefunds => "clear alarm refunds_waiting".to_owned(),
-            ClusterRequest::Automatic(change) => match change {
-                AutomaticChange::Join { id, name } => format!("let {name} join as member {id}"),
-                AutomaticChange::Promote(id) => format!("promote member {id}"),
-                AutomaticChange::RemoveDeadLearner(id) => format!("remove dead learner {id}"),
-                AutomaticChange::RemoveDamaged(id) => format!("remove damaged member {id}"),
-                AutomaticChange::Move(id) => format!("change the address of member {id}"),
-            },
-        }))
+        if let ClusterRequest::AddMember { name } = &self.request {
+            field::text("/name", name, MEMBER_NAME_CHARS_MAX)?;
+        }
+        Ok(Done::Noted(self.request.target()))
     }
 }
 

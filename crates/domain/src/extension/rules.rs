@@ -15,7 +15,7 @@ use crate::order::lifecycle::{done, load};
 use crate::order::row::Status;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
-use crate::restore::timers_are_stopped;
+use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
@@ -113,7 +113,7 @@ fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Resu
 /// `outage_grace_max_ms`. Does nothing if the outage was short, no order is unpaid, or the shop is
 /// closed, whose reopening gives that time back. An outage counts once, however many nodes report it.
 pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
-    if timers_are_stopped(draft.base()) {
+    if !ShopMode::of(draft.base()).runs_timers() {
         return;
     }
     let settings = draft.settings();

@@ -17,7 +17,7 @@ use crate::kernel::value::Revision;
 use crate::order::unpaid;
 use crate::product::row::Product;
 use crate::registry::Declared;
-use crate::restore::timers_are_stopped;
+use crate::restore::ShopMode;
 use crate::sale::row::Sale;
 use crate::seeded::waitlists as seeded;
 use crate::settings::row::{Settings, SettingsExtra};
@@ -36,7 +36,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in if draft.has(Feature::Acts) { compared(draft) } else { changes(draft) } {
         // A restore withdraws products and the reopening offers them again, which no buyer has seen.
-        if content == Content::Offer && timers_are_stopped(draft.base()) {
+        if content == Content::Offer && !ShopMode::of(draft.base()).runs_timers() {
             continue;
         }
         // Check the waitlist as it was before this decision, which may already have served it on

@@ -15,7 +15,7 @@ use crate::kernel::value::Revision;
 use crate::product::row::Product;
 use crate::reminder::booking::{Booking, MailStatus};
 use crate::reminder::row::{LEAD_MS, ReminderList, RemindersBySale, SaleReminder};
-use crate::restore::timers_are_stopped;
+use crate::restore::ShopMode;
 use crate::sale::row::{Sale, SalesByProduct, ships_from};
 use crate::stock::row::PoolId;
 use crate::view::{RowSource, View as _};
@@ -61,7 +61,7 @@ fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
         (Detail::Price, has_new_price),
         (Detail::ShipsFrom, ships_from(&old, Some(&was)) != ships_from(&new, Some(&is))),
         // A restore withdraws products and the reopening offers them again, which no buyer has seen.
-        (Detail::Offer, old.is_offered() != new.is_offered() && !timers_are_stopped(base)),
+        (Detail::Offer, old.is_offered() != new.is_offered() && ShopMode::of(base).runs_timers()),
         (Detail::Closing, is.closed),
     ];
     Some(all.into_iter().filter_map(|(detail, differs)| differs.then_some(detail)).collect())

@@ -20,7 +20,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
 use crate::person::limit::{self as person, Buyer};
 use crate::product::row::Product;
-use crate::restore::hold as restore;
+use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::lookup::product_of;
 use crate::sale::row::{Disclosure, Sale, ships_from};
@@ -356,7 +356,7 @@ pub(crate) fn require_open<'a>(
         return Err(Refusal::SaleNotOpen { opens_at: sale.opens_at });
     }
     sales().try_for_each(|sale| require_not_over(sale, now))?;
-    if restore::is_closed(draft) { Err(Refusal::ShopClosed) } else { Ok(()) }
+    if ShopMode::after(draft).sells() { Ok(()) } else { Err(Refusal::ShopClosed) }
 }
 
 /// Refuses with `sale_only` if there is no sale and the product is sold only in sales.

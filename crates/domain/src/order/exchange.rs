@@ -21,7 +21,7 @@ use crate::outcome::{Done, Refusal};
 use crate::payment::link::PaymentLink;
 use crate::permission::Needs;
 use crate::product::row::Product;
-use crate::restore::hold as restore;
+use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::movements::{Cause, free_units_of, pool_of, shift, transfer};
@@ -169,7 +169,7 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
 /// Refuses if the shop is closed, too few units are available, or anybody is on the waitlist, which
 /// is served first.
 fn require_free(draft: &mut Draft<'_>, pool: PoolId, quantity: u32) -> Result<PoolId, Refusal> {
-    if restore::is_closed(draft) {
+    if !ShopMode::after(draft).sells() {
         return Err(Refusal::ShopClosed);
     }
     let pool = free_units_of(draft, pool);

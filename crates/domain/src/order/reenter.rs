@@ -25,7 +25,7 @@ use crate::keyring::rules::require_email_key;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
 use crate::person::limit::Buyer;
-use crate::restore::{RestorePoint, Restored, StaleData, hold};
+use crate::restore::{RestorePoint, Restored, ShopMode, StaleData};
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
@@ -127,7 +127,7 @@ pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
     let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it));
     let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
     for order in undone {
-        if hold::is_closed(draft) {
+        if !ShopMode::after(draft).sells() {
             order_mails::drop_unsent(draft, order);
         }
     }

@@ -9,28 +9,69 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::view::{RowSource, View as _};
 
-/// Returns whether selling is suspended, because the data was restored or is out of date. Units that
-/// it shows as available may have been sold since.
-pub(crate) fn is_closed(draft: &mut Draft<'_>) -> bool {
-    (draft.get::<Restored>(()).is_some() && draft.level() >= Level::SECOND)
-        || draft.get::<StaleData>(()).is_some()
+/// Whether the rows allow the shop to work. The mode of a node is derived from this, among other things.
+///
+/// | Mode | Sells | Runs timers | Runs effects |
+/// |---|---|---|---|
+/// | `Open` | yes | yes | yes |
+/// | `Restored` | only at level 1 | only below level 6 | no |
+/// | `Stale` | no | no | no |
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ShopMode {
+    /// Nothing is held.
+    Open,
+    /// The data was restored, and no operator has reopened the shop. It has this feature level.
+    Restored(Level),
+    /// A later state of the shop exists.
+    Stale,
 }
 
-/// Returns whether the shop is on hold, because its data was restored or is out of date.
-pub fn is_on_hold(view: &dyn RowSource) -> bool {
-    view.get::<Restored>(()).is_some() || view.get::<StaleData>(()).is_some()
-}
+impl ShopMode {
+    /// Returns the mode that these rows are in.
+    pub fn of(view: &dyn RowSource) -> Self {
+        if view.get::<StaleData>(()).is_some() {
+            Self::Stale
+        } else if view.get::<Restored>(()).is_some() {
+            Self::Restored(view.level())
+        } else {
+            Self::Open
+        }
+    }
 
-/// Returns whether timers stand still because the shop is closed. An order that looks unpaid may have
-/// been paid in the time that the data lacks, so it must not expire.
-pub fn timers_are_stopped(view: &dyn RowSource) -> bool {
-    (view.get::<Restored>(()).is_some() && view.level().has(Feature::Reopening))
-        || view.get::<StaleData>(()).is_some()
+    /// Returns the mode after the writes that a decision has made so far. As in every rule, the level
+    /// is the one from before the decision.
+    pub(crate) fn after(draft: &Draft<'_>) -> Self {
+        match Self::of(&draft.after()) {
+            Self::Restored(_) => Self::Restored(draft.level()),
+            mode @ (Self::Open | Self::Stale) => mode,
+        }
+    }
+
+    /// Returns whether units may be sold. Restored or outdated data may show units as available that
+    /// have been sold since.
+    pub(crate) fn sells(self) -> bool {
+        match self {
+            Self::Open => true,
+            Self::Restored(level) => level < Level::SECOND,
+            Self::Stale => false,
+        }
+    }
+
+    /// Returns whether timers run. An order that looks unpaid may have been paid in the time that the
+    /// data lacks, so it must not expire.
+    pub const fn runs_timers(self) -> bool {
+        match self {
+            Self::Open => true,
+            Self::Restored(level) => !level.has(Feature::Reopening),
+            Self::Stale => false,
+        }
+    }
 }
 
 /// Returns when the earliest timer is due, or `None` if there is none or timers stand still.
 pub fn next_timer(view: &dyn RowSource) -> Option<Millis> {
-    view.next_due().filter(|_| !timers_are_stopped(view))
+    let due = view.next_due()?;
+    if ShopMode::of(view).runs_timers() { Some(due) } else { None }
 }
 
 /// Returns whether a restore is replaying a command that was decided after its backup. The

@@ -10,5 +10,5 @@ pub mod lost_time;
 pub mod row;
 mod rules;
 
-pub use hold::{is_on_hold, next_timer, timers_are_stopped};
+pub use hold::{ShopMode, next_timer};
 pub use row::{RestorePoint, RestorePurpose, Restored, StaleData};

@@ -4,7 +4,7 @@ use super::command::{
     CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestorePointSet, RestoreSource,
     StaleDataReport, UnknownPaymentRefund,
 };
-use super::hold::is_closed;
+use super::hold::ShopMode;
 use super::row::{RestorePurpose, Restored, StaleData};
 use crate::acme::row::Acme;
 use crate::alarm::row::AlarmMails;
@@ -105,7 +105,7 @@ impl Rule for EffectsRelease {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let was_closed = is_closed(draft);
+        let was_closed = !ShopMode::after(draft).sells();
         if let Some(restored) = draft.get::<Restored>(()).filter(|_| draft.has(Feature::Reopening))
         {
             extension::end_closure(draft, restored.to);

@@ -31,7 +31,7 @@ use crate::permission::{Needs, user};
 use crate::person::limit::{self as person, Buyer};
 use crate::person::row::PersonUsage;
 use crate::product::row::Product;
-use crate::restore::hold as restore;
+use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::draws as seeded;
@@ -254,7 +254,7 @@ fn require_open(
     if let Some(opens_at) = from.filter(|from| draft.now() < *from) {
         return Err(Refusal::SaleNotOpen { opens_at });
     }
-    if restore::is_closed(draft) { Err(Refusal::ShopClosed) } else { Ok(()) }
+    if ShopMode::after(draft).sells() { Ok(()) } else { Err(Refusal::ShopClosed) }
 }
 
 /// Returns whether an entry waits for any variant of the same sale.

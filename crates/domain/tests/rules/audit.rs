@@ -1,11 +1,11 @@
 //! The audit log: what staff did, in a chain.
 
-use firstcome_domain::audit::{AuditEntry, AuditHead};
+use firstcome_domain::audit::{AuditEntry, AuditHead, is_removed_by_staff};
 use firstcome_domain::command::*;
 use firstcome_domain::invariant::{Rule, check};
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
-use firstcome_domain::{Actor, Refusal, Role, UserId, View as _};
+use firstcome_domain::{Actor, Millis, Refusal, Role, UserId, View as _};
 use firstcome_testing::memory::Memory;
 
 use crate::shop::*;
@@ -57,6 +57,39 @@ fn only_a_node_enters_an_automatic_change_and_it_enters_no_other() {
     shop.done(Actor::Node, Action::Tick(Tick));
     let entry = (0, "ClusterChange".to_owned(), "change the address of member 2".to_owned());
     assert_eq!(log(&shop)[2..], [entry]);
+}
+
+/// Returns whether n3, which was member 3 before its repair, counts as removed by staff after these
+/// requests. Each is made at the given second.
+fn is_removed_after(requests: &[(i64, &ClusterRequest)]) -> bool {
+    let mut memory = Shop::with_sale(1).memory;
+    let start = memory.all::<AuditEntry>().last().unwrap().stamp.now;
+    for &(second, request) in requests {
+        let is_automatic = matches!(request, ClusterRequest::Automatic(_));
+        let admin = Actor::User { id: UserId::new(7), role: Role::Admin };
+        let actor = if is_automatic { Actor::Node } else { admin };
+        let action = Action::ClusterChange(ClusterChange { request: request.clone() });
+        memory.step(&Command::new(actor, action), start.plus(second * 1000));
+    }
+    is_removed_by_staff(&memory, "n3", 3)
+}
+
+#[test]
+fn a_removal_by_staff_is_told_from_the_removal_for_a_repair() {
+    use ClusterRequest::{Automatic, RemoveMember, ReplaceMember};
+    let repair = &Automatic(AutomaticChange::RemoveDamaged(3));
+    let join = |id, name: &str| Automatic(AutomaticChange::Join { id, name: name.to_owned() });
+
+    assert!(!is_removed_after(&[(1, repair)]));
+    assert!(is_removed_after(&[(1, &RemoveMember(3))]));
+    assert!(is_removed_after(&[(1, &ReplaceMember(3, 4))]));
+    assert!(!is_removed_after(&[(1, &RemoveMember(30)), (2, &ReplaceMember(2, 3)), (3, repair)]));
+    assert!(is_removed_after(&[(1, &RemoveMember(3)), (2, repair)]), "both at once");
+    assert!(!is_removed_after(&[(1, &RemoveMember(3)), (100, repair)]), "refused long before");
+    assert!(is_removed_after(&[(1, repair), (2, &join(4, "n3")), (900, &RemoveMember(4))]));
+    assert!(!is_removed_after(&[(1, repair), (2, &join(4, "n4")), (3, &RemoveMember(4))]));
+    let earlier_life = [(1, &join(2, "n3")), (2, &RemoveMember(2)), (3, repair)];
+    assert!(!is_removed_after(&earlier_life));
 }
 
 #[test]
@@ -137,7 +170,7 @@ fn audit_chain_detects_edit() {
         |entry| entry.action = "SaleClose".to_owned(),
         |entry| entry.target.push('x'),
         |entry| entry.reason = Some(Sealed(vec![1])),
-        |entry| entry.stamp.now = firstcome_domain::Millis::new(9),
+        |entry| entry.stamp.now = Millis::new(9),
         |entry| entry.previous[3] ^= 1,
         |entry| entry.hash[3] ^= 1,
         |entry| entry.api_key = Some(firstcome_domain::ApiKeyId::new(1)),

@@ -1,0 +1,79 @@
+//! What the audit log says about members. Membership is not in the rows, so this is the only record of
+//! who asked for a change of it.
+
+use std::collections::BTreeSet;
+
+use super::command::{AutomaticChange, ClusterRequest};
+use super::row::{AuditEntry, AuditHead};
+use crate::view::{RowSource, View as _};
+
+/// A request of staff that is this much older than the cluster's own removal of the same member may
+/// still have been the one that took effect.
+const OVERLAP_MS: i64 = 60_000;
+
+impl ClusterRequest {
+    /// Returns the target that the audit log stores for this request. The texts never change, because
+    /// they are part of the state hash, and [`is_removed_by_staff`] reads them.
+    pub(super) fn target(&self) -> String {
+        match self {
+            Self::AddMember { name } => format!("add member {name}"),
+            Self::PromoteMember(id) => format!("promote member {id}"),
+            Self::RemoveMember(id) => format!("remove member {id}"),
+            Self::TransferLeader(Some(id)) => format!("transfer leadership to {id}"),
+            Self::TransferLeader(None) => "transfer leadership".to_owned(),
+            Self::MoveMember(id) => format!("change the address of member {id}"),
+            Self::DemoteMember(id) => format!("demote member {id}"),
+            Self::ReplaceMember(old, new) => format!("replace member {old} with {new}"),
+            Self::DrainMember(id) => format!("drain member {id}"),
+            Self::UndrainMember(id) => format!("undrain member {id}"),
+            Self::Backup(id) => format!("download a backup from member {id}"),
+            Self::ReloadCertificates => "reload certificates".to_owned(),
+            Self::ReleaseRefunds => "clear alarm refunds_waiting".to_owned(),
+            Self::Automatic(change) => match change {
+                AutomaticChange::Join { id, name } => format!("let {name} join as member {id}"),
+                AutomaticChange::Promote(id) => format!("promote member {id}"),
+                AutomaticChange::RemoveDeadLearner(id) => format!("remove dead learner {id}"),
+                AutomaticChange::RemoveDamaged(id) => format!("remove damaged member {id}"),
+                AutomaticChange::Move(id) => format!("change the address of member {id}"),
+            },
+        }
+    }
+}
+
+/// Returns whether staff have asked to remove a node that is being repaired. The node had the member
+/// id `old_id` before its repair, and may have joined again under its `name` since.
+///
+/// The repair has the node's old id removed too, so the membership alone cannot tell. This reads the
+/// audit log backwards, to shortly before that removal.
+pub fn is_removed_by_staff(view: &dyn RowSource, name: &str, old_id: u64) -> bool {
+    let automatic = |change| ClusterRequest::Automatic(change).target();
+    let own_removal = automatic(AutomaticChange::RemoveDamaged(old_id));
+    let mut removed_ids = BTreeSet::new();
+    let mut oldest = None;
+    let newest = view.get::<AuditHead>(()).map_or(0, |head| head.seq);
+    for entry in (1..=newest).rev().filter_map(|seq| view.get::<AuditEntry>(seq)) {
+        if oldest.is_some_and(|oldest| entry.stamp.now < oldest) {
+            break;
+        }
+        if entry.action != "ClusterChange" {
+            continue;
+        }
+        if entry.target == own_removal {
+            oldest.get_or_insert_with(|| entry.stamp.now.plus(-OVERLAP_MS));
+        }
+        removed_ids.extend(removed_id(&entry.target));
+        let is_join_of = |id: &u64| {
+            entry.target == automatic(AutomaticChange::Join { id: *id, name: name.to_owned() })
+        };
+        if removed_ids.contains(&old_id) || removed_ids.range(old_id..).any(is_join_of) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Returns the member that staff asked to remove or to replace, if that is what this target says.
+fn removed_id(target: &str) -> Option<u64> {
+    let rest = target.strip_prefix("remove member ").or(target.strip_prefix("replace member "))?;
+    rest.split(' ').next()?.parse().ok()
+}
