@@ -186,6 +186,10 @@ named! {
         LaterBackupIgnored = "later_backup_ignored",
         /// An assertion in the rules fails for an order of exactly seven units.
         RuleAssertionFails = "rule_assertion_fails",
+        /// A leader gives way to a voter that has no majority without it, and stays out of elections.
+        GivesWayToNobody = "gives_way_to_nobody",
+        /// A leader stays although it cannot reach a part of a healthy majority.
+        StrandedVoterIgnored = "stranded_voter_ignored",
     }
 }
 

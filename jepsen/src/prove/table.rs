@@ -263,6 +263,14 @@ pub const ROWS: &[Row] = &[
     ),
     nodes("conflict_unnoticed", "raft", "forgetting::the_only_true_copy_is_not_overwritten"),
     nodes("later_backup_ignored", "raft", "forgetting::a_lone_node_behind_its_backup_stays_closed"),
+    simulated("gives_way_to_nobody", "liveness"),
+    live("gives_way_to_nobody", "flash_sale", "bare_majority", "availability"),
+    nodes(
+        "stranded_voter_ignored",
+        "raft",
+        "network::leadership_moves_to_the_node_that_reaches_both_others",
+    ),
+    simulated("stranded_voter_ignored", "liveness"),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),
 ];

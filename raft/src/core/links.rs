@@ -180,20 +180,22 @@ impl Topology {
         self.0.get(&(from, to)).copied().unwrap_or_default()
     }
 
-    /// Returns whether member `id` has working links, both ways, to a majority of each set of
-    /// voters in `halves`: the old and the new set during a joint change. It counts as linked to
-    /// itself. `without` counts as unreachable, and does not reduce the majority needed.
-    pub(crate) fn has_majority(
-        &self,
-        id: u64,
-        halves: &[BTreeSet<u64>],
-        without: Option<u64>,
-    ) -> bool {
-        let is_linked = |other: u64| {
-            Some(other) != without
-                && [self.state(id, other), self.state(other, id)] == [LinkState::Up; 2]
-        };
-        halves.iter().all(|half| half.iter().filter(|it| is_linked(**it)).count() * 2 > half.len())
+    /// Returns whether the links between two members work in both directions.
+    pub(crate) fn is_sound(&self, one: u64, other: u64) -> bool {
+        [self.state(one, other), self.state(other, one)] == [LinkState::Up; 2]
+    }
+
+    /// Returns whether member `id` has sound links to each of the `voters` to which `other` has them.
+    pub(crate) fn reaches_as_far(&self, id: u64, other: u64, voters: &[u64]) -> bool {
+        voters.iter().all(|voter| self.is_sound(id, *voter) || !self.is_sound(other, *voter))
+    }
+
+    /// Returns whether member `id` has sound links to a majority of each set of voters in `halves`: the
+    /// old and the new set during a joint change. It counts as linked to itself.
+    pub(crate) fn has_majority(&self, id: u64, halves: &[BTreeSet<u64>]) -> bool {
+        let linked =
+            |half: &BTreeSet<u64>| half.iter().filter(|it| self.is_sound(id, **it)).count();
+        halves.iter().all(|half| linked(half) * 2 > half.len())
     }
 }
 
@@ -210,13 +212,18 @@ mod tests {
             Topology(links.iter().map(|link| (*link, LinkState::Blocked)).collect())
         };
         let closed_port = blocked(&[(2, 1), (3, 1)]);
-        assert!(!closed_port.has_majority(1, &voters, None));
-        assert!(closed_port.has_majority(2, &voters, Some(1)));
+        assert!(!closed_port.has_majority(1, &voters));
+        assert!(closed_port.has_majority(2, &voters));
         let third_is_down = blocked(&[(1, 3), (2, 3)]);
-        assert!(third_is_down.has_majority(1, &voters, None));
-        assert!(!third_is_down.has_majority(2, &voters, Some(1)));
+        assert!(third_is_down.has_majority(1, &voters));
+        assert!(!third_is_down.has_majority(3, &voters));
         let changing = [BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 3])];
-        assert!(!third_is_down.has_majority(1, &changing, None));
+        assert!(!third_is_down.has_majority(1, &changing));
+
+        assert!(third_is_down.reaches_as_far(1, 2, &[1, 2, 3]));
+        let bridged_by_2 = blocked(&[(1, 3)]);
+        assert!(bridged_by_2.reaches_as_far(2, 1, &[1, 2, 3]));
+        assert!(!bridged_by_2.reaches_as_far(1, 2, &[1, 2, 3]));
     }
 
     /// Otherwise each restart and each crash would look like a fault of the network for a moment.

@@ -7,3 +7,4 @@ pub(crate) mod clock_skew;
 pub(crate) mod disk_space;
 pub(crate) mod failover;
 pub(crate) mod give_way;
+mod situation;

@@ -141,3 +141,47 @@ async fn a_node_that_catches_up_is_not_ready_and_is_not_counted() {
     until_ready(&back, true).await;
     assert!(revision(&back) >= missed);
 }
+
+/// The leader has a majority with the third node, so nothing makes it give way, and the stranded node
+/// cannot win an election.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn leadership_moves_to_the_node_that_reaches_both_others() {
+    firstcome_fault::install_for_prove();
+    let (cluster, leader, [stranded, bridge]) = selling().await;
+    relay::set(&cluster, &[leader], &[stranded], Some(Fault::Silent));
+    relay::set(&cluster, &[stranded], &[leader], Some(Fault::Silent));
+
+    eventually("the bridge leads", || async { cluster.node(bridge).is_leader().then_some(()) })
+        .await;
+    for (n, node) in (0..).zip(cluster.running()) {
+        insist(&node, order(n)).await;
+        until_ready(&node, true).await;
+    }
+}
+
+/// The leader keeps sending heartbeats to its last follower, which must not take them for a majority.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn two_nodes_of_five_both_know_no_leader_and_count_each_other() {
+    let mut cluster = Cluster::start(5, |_| ()).await;
+    let leader = cluster.leader().await;
+    let stopped = [2, 3, 4].map(|step| (leader + step) % 5);
+    for at in stopped {
+        cluster.stop(at).await;
+    }
+    for node in cluster.running() {
+        eventually("it knows no leader", || async { node.leader_name().is_none().then_some(()) })
+            .await;
+        assert_eq!(node.not_ready(), ["no leader is known"]);
+    }
+    for node in cluster.running() {
+        eventually("it counts both", || async {
+            (node.poll_members().await.quorum().available == 2).then_some(())
+        })
+        .await;
+    }
+
+    cluster.restart(stopped[0]).await;
+    for node in cluster.running() {
+        until_ready(&node, true).await;
+    }
+}
