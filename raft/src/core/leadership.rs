@@ -51,6 +51,8 @@ pub(crate) struct Leadership {
     has_withdrawn: AtomicBool,
     /// Whether this node has sound links to a majority.
     is_connected: AtomicBool,
+    /// Whether the node that this one follows says that it has lost its majority.
+    follows_minority: AtomicBool,
     /// Notified when a connection ends that has carried appends or heartbeats.
     pub(crate) disconnected: Notify,
 }
@@ -74,6 +76,7 @@ impl Leadership {
             is_suspended: AtomicBool::new(false),
             has_withdrawn: AtomicBool::new(false),
             is_connected: AtomicBool::new(true),
+            follows_minority: AtomicBool::new(false),
             disconnected: Notify::new(),
         }
     }
@@ -88,9 +91,22 @@ impl Leadership {
         self.server.clone()
     }
 
-    /// Notes that an append or heartbeat of the leader was accepted.
+    /// Notes that an append or heartbeat of the leader was accepted. A leader without a majority
+    /// keeps sending heartbeats, but they do not count, so that its followers know no leader either.
     pub(crate) fn record_leader_contact(&self) {
-        *self.heard_leader.lock() = Some(Instant::now());
+        if !self.follows_minority.load(Ordering::Relaxed) {
+            *self.heard_leader.lock() = Some(Instant::now());
+        }
+    }
+
+    /// Records whether the node that this one follows has lost its majority.
+    pub(crate) fn set_follows_minority(&self, follows_minority: bool) {
+        self.follows_minority.store(follows_minority, Ordering::Relaxed);
+    }
+
+    /// Returns the node that openraft names as the leader, however long it has been silent.
+    pub(crate) fn last_elected(&self) -> Option<u64> {
+        self.metrics.borrow_watched().current_leader
     }
 
     /// Records the time at which this follower gave up on its leader and expired the leader's lease

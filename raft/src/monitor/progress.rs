@@ -23,7 +23,14 @@ pub(crate) async fn run(core: Arc<Core>) {
         core.next_period(PERIOD).await;
         let (seen, topology) = (core.membership(), core.links.topology(core.id()));
         let halves = seen.membership().get_joint_config();
-        core.leadership.set_connected(topology.has_majority(core.id(), halves, None));
+        core.leadership.set_connected(topology.has_majority(core.id(), halves));
+        // A leader is also unready for a moment after its election, so its links must confirm it.
+        let lacks_majority = |leader: u64| {
+            core.links.vitals(leader).is_some_and(|vitals| !vitals.is_ready)
+                && !topology.has_majority(leader, halves)
+        };
+        let elected = core.leadership.last_elected();
+        core.leadership.set_follows_minority(elected.is_some_and(lacks_majority));
 
         let Indexes { last, committed } = core.indexes();
         progress.commit.observe(
