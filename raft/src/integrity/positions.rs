@@ -1,6 +1,7 @@
 //! Reports this node's durable position to the other members, and stores what they have reported.
 //! [`crate::network::memory`] explains what for.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,24 +32,35 @@ pub(crate) async fn report(core: Arc<Core>) {
     }
 }
 
-/// Keeps `peers.json` up to date. Never returns.
+/// Keeps `peers.json` up to date, and warns when that begins to fail. Never returns.
 pub(crate) async fn keep_saved(core: Arc<Core>) {
+    let mut was_saved = true;
     loop {
         core.next_period(SAVE_PERIOD).await;
-        save(&core).await;
+        let saved = save(&core).await;
+        if was_saved && let Err(error) = &saved {
+            tracing::warn!(
+                %error,
+                "cannot write {FILE}: after a restart, this node may not notice that a member was \
+                 set back"
+            );
+        }
+        was_saved = saved.is_ok();
     }
 }
 
 /// Writes `peers.json` if it differs from what the node knows, which also replaces a damaged file.
-pub(crate) async fn save(core: &Arc<Core>) {
+pub(crate) async fn save(core: &Arc<Core>) -> io::Result<()> {
     let core = Arc::clone(core);
     let saved = files::spawn_blocking(move || {
-        let (locked, roster) = (core.dir.lock(), core.roster());
-        let Some(dir) = locked.as_ref().filter(|_| !roster.members.is_empty()) else {
+        let locked = core.dir.lock();
+        let Some(dir) = locked.as_ref() else { return Ok(()) };
+        let roster = core.roster();
+        if roster.members.is_empty() {
             return Ok(());
-        };
-        let (path, bytes) =
-            (dir.path().join(FILE), checked_json::encode(&core.memory.to_store(roster)));
+        }
+        let path = dir.path().join(FILE);
+        let bytes = checked_json::encode(&core.memory.to_store(roster));
         if dir.disk().read(&path).is_ok_and(|old| old == bytes) || core.state.lost_file().is_some()
         {
             return Ok(());
@@ -57,7 +69,5 @@ pub(crate) async fn save(core: &Arc<Core>) {
         // This sync would hide that seeded bug.
         if armed(Bug::RenameWithoutDirSync) { Ok(()) } else { dir.disk().sync_dir(dir.path()) }
     });
-    if let Ok(Err(error)) = saved.await {
-        tracing::debug!(%error, "cannot write {FILE}");
-    }
+    saved.await.unwrap_or_else(|_| Err(io::Error::other("the node is stopping")))
 }

@@ -9,6 +9,7 @@ use firstcome_storage::dir::quarantine;
 use firstcome_storage::state::Scrub;
 
 use crate::core::{Core, files};
+use crate::interface::mode::Activity;
 
 const PERIOD: Duration = Duration::from_secs(1);
 /// The speed of a scrub. It does not disturb a sale, and is enough for 675 GiB a day.
@@ -31,7 +32,10 @@ pub(crate) async fn run(core: Arc<Core>) {
             }
             core.health.disk.lock().scrubbed_at = Some(core.clock.now());
         }
-        if core.health.disk.lock().repaired_at.is_some() && core.can_sell() && core.clock.is_fit() {
+        if core.health.disk.lock().repaired_at.is_some()
+            && core.may(Activity::Serve)
+            && core.clock.is_fit()
+        {
             let node = Arc::clone(&core);
             drop(files::spawn_blocking(move || delete_expired(&node, now)).await);
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use firstcome_storage::Error;
 
-use super::calls::Call;
+use super::calls::{Call, Unconfirmed};
 use crate::core::{Core, files};
 use crate::interface::fatal::DamageKind;
 use crate::interface::status::DATA_DAMAGED;
@@ -21,13 +21,7 @@ const PEER_PAUSE: Duration = Duration::from_secs(2);
 /// Checks the node's open files every second. Once one is lost, withdraws the node from its cluster,
 /// and makes it fail as soon as the other nodes have a majority.
 pub(crate) async fn run(core: Arc<Core>) {
-    let error = loop {
-        core.next_period(PERIOD).await;
-        let node = Arc::clone(&core);
-        if let Ok(Some(error)) = files::spawn_blocking(move || check(&node)).await {
-            break error;
-        }
-    };
+    let error = wait_for_loss(&core).await;
     let text = format!(
         "{error}; the node confirms no more writes, and stays up while it may hold the last copy. \
          Run `firstcome backup save` on it before you stop it"
@@ -40,20 +34,36 @@ pub(crate) async fn run(core: Arc<Core>) {
     loop {
         tokio::time::sleep(PEER_PAUSE).await;
         // A cluster that was restored meanwhile may have less than this node.
-        if call.confirmed(RepairStep::Confirm).await.is_some_and(|it| it.cluster == roster.cluster)
-        {
+        let is_spared = match call.confirmed(RepairStep::Confirm).await {
+            Ok(confirmed) => confirmed.cluster == roster.cluster,
+            Err(Unconfirmed::Removed) => true,
+            Err(Unconfirmed::Later(_)) => false,
+        };
+        if is_spared {
             return core.fatal.set_storage(&error);
         }
         call.damage = Some((DamageKind::Corrupt, text.clone()));
     }
 }
 
-/// Returns an error if the log or a database is lost. Otherwise rewrites `node.json` if it is damaged.
-fn check(core: &Core) -> Option<Error> {
-    core.state.lost_file().or_else(|| {
-        if let Err(error) = core.dir.lock().as_ref()?.refresh_identity() {
-            tracing::debug!(%error, "cannot write node.json again");
+/// Returns once the log or a database is lost. Until then, rewrites `node.json` whenever it is damaged.
+async fn wait_for_loss(core: &Arc<Core>) -> Error {
+    let mut has_warned = false;
+    loop {
+        core.next_period(PERIOD).await;
+        let node = Arc::clone(core);
+        let check = move || match node.state.lost_file() {
+            Some(lost) => Err(lost),
+            None => Ok(node.dir.lock().as_ref().and_then(|dir| dir.refresh_identity().err())),
+        };
+        match files::spawn_blocking(check).await {
+            Ok(Err(lost)) => return lost,
+            Ok(Ok(Some(error))) if !has_warned => {
+                tracing::warn!(%error, "node.json is damaged, and cannot be written again");
+                has_warned = true;
+            }
+            Ok(Ok(None)) => has_warned = false,
+            Ok(Ok(Some(_))) | Err(_) => {}
         }
-        None
-    })
+    }
 }

@@ -5,6 +5,7 @@ use futures_util::future::BoxFuture;
 
 use super::Node;
 use crate::integrity::leave;
+use crate::interface::mode::{Activity, Mode};
 use crate::interface::status::DiskReport;
 use crate::monitor::report;
 use crate::recovery::damage::DamageRecord;
@@ -19,9 +20,11 @@ impl Node {
     /// Describes the damage that this node has repaired, once the node has its old role again. It
     /// keeps doing so until [`Self::close_repair`], also after a restart, so the mail is not lost.
     pub fn finished_repair(&self) -> Option<String> {
-        let (reason, was_voter) = self.core.health.repair.lock().clone()?;
-        let has_role = !was_voter || self.core.membership().voter_ids().any(|id| id == self.id());
-        (has_role && self.can_sell()).then_some(reason)
+        let reason = self.core.health.repair.lock().clone()?;
+        if self.is_in(Mode::Repairing) || !self.may(Activity::Serve) {
+            return None;
+        }
+        Some(reason)
     }
 
     /// Deletes the record of a finished repair. Waits for the disk.
@@ -34,16 +37,6 @@ impl Node {
             tracing::info!("repair: finished");
         }
         Ok(())
-    }
-
-    /// Returns whether this node has stopped taking part because of its files. It may hold the last copy.
-    pub fn has_withdrawn(&self) -> bool {
-        self.core.leadership.has_withdrawn()
-    }
-
-    /// Returns whether the shop is closed, because a later state of it exists.
-    pub fn is_stale(&self) -> bool {
-        self.core.health.is_stale()
     }
 
     /// Returns how many gaps this process has left in its log archive. Earlier backups cannot be

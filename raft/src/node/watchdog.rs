@@ -9,6 +9,7 @@ use crate::core::Core;
 use crate::format::stored;
 use crate::format::type_config::ServerMetrics;
 use crate::interface::fatal::exit;
+use crate::interface::mode::Mode;
 use crate::network::incompatible::Incompatibility;
 use crate::node::server::is_removed;
 
@@ -81,7 +82,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         };
         let running = core.leadership.metrics().borrow_watched().running_state.clone();
         if running.is_err() || is_gone {
-            if !core.admission.is_draining() && !core.leadership.has_withdrawn() {
+            if !core.is_in(Mode::Stopping) && !core.is_in(Mode::Withdrawn) {
                 let reason = running.err().map_or("it is gone".to_owned(), |f| f.to_string());
                 core.fail_with_bug(format!("raft stopped: {reason}"));
             }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use firstcome_storage::codec::DecodeError;
+use firstcome_storage::disk::LossDetector;
 use firstcome_storage::log::{Entry, Mark};
 use firstcome_storage::{Error, Log, codec};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
@@ -39,6 +40,15 @@ async fn durable(queue: impl FnOnce(firstcome_storage::log::OnDurable)) -> io::R
     let (tx, rx) = oneshot::channel();
     queue(Box::new(move |result| drop(tx.send(result))));
     rx.await.unwrap_or_else(|_| Err(io::Error::other("the log thread is gone")))
+}
+
+/// Fails if a write has found that a file of the node is lost. The error stops Raft before it can
+/// acknowledge that write, but not the process: see [`crate::integrity::watch`].
+fn require_files(loss: &LossDetector) -> io::Result<()> {
+    if loss.has_found_loss() {
+        return Err(io::Error::other("a file of this node is lost"));
+    }
+    Ok(())
 }
 
 impl LogStore {
@@ -152,7 +162,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &types::Vote) -> io::Result<()> {
         let bytes = Bytes::from(codec::encode(&stored::Vote::from(vote)));
-        durable(|done| self.log.save_vote(bytes, done)).await
+        durable(|done| self.log.save_vote(bytes, done)).await?;
+        require_files(&self.log.loss_detector())
     }
 
     async fn save_committed(&mut self, committed: Option<types::LogId>) -> io::Result<()> {
@@ -181,9 +192,10 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             .collect();
         let last = stored.last().map_or(0, |entry| entry.index);
         let logged = self.counters.stages.appended(last);
-        let done = move |result| {
+        let loss = self.log.loss_detector();
+        let done = move |result: io::Result<()>| {
             logged();
-            callback.io_completed(result);
+            callback.io_completed(result.and_then(|()| require_files(&loss)));
         };
         self.log.append(stored, Box::new(done));
         Ok(())

@@ -5,6 +5,7 @@
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use firstcome_raft::Activity;
 use firstcome_sim_disk::SimDisk;
 
 use crate::cluster::{Cluster, DEADLINE, balances, eventually, insist, open_sale, order};
@@ -48,7 +49,8 @@ async fn a_block_that_stays_unreadable_is_repaired_but_a_passing_error_is_not() 
     DISK.fail_reads(&state, 4096..u64::MAX).unwrap();
     assert!(restart_after_io_error(&mut cluster).await);
     assert_eq!(cluster.node(2).id(), 4);
-    eventually("it can sell", || async { cluster.node(2).can_sell().then_some(()) }).await;
+    eventually("it can sell", || async { cluster.node(2).may(Activity::Serve).then_some(()) })
+        .await;
     insist(&cluster.node(2), order(2)).await;
     cluster.assert_equal_hashes().await;
     assert_eq!(balances(&cluster.node(2)).held, 2);

@@ -24,6 +24,7 @@ use std::sync::{Arc, OnceLock};
 
 pub use real::RealDisk;
 pub use volatile::VolatileDisk;
+pub use watched::LossDetector;
 
 /// The disk that has replaced the real file system in this process, if any.
 static REPLACEMENT: OnceLock<Arc<dyn Disk>> = OnceLock::new();

@@ -32,6 +32,7 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
 use crate::dir::{DataDir, LockedDir};
+use crate::disk::LossDetector;
 use crate::error::{Error, FailureHook};
 use crate::metrics::DurationHistogram;
 use crate::seeded;
@@ -197,6 +198,12 @@ impl Log {
             hook(error);
         }
         *slot = Some(hook);
+    }
+
+    /// Returns what tells whether this log's directory has lost a file. Nothing that is written after
+    /// such a loss may be acknowledged.
+    pub fn loss_detector(&self) -> LossDetector {
+        LossDetector(Arc::clone(&self.shared().locked.disk))
     }
 
     fn shared(&self) -> &Shared {

@@ -4,6 +4,7 @@
 //! that redb has stored. Every later read must give the same bytes, or those written since.
 
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use firstcome_fault::{Bug, armed};
@@ -25,6 +26,8 @@ pub(super) struct WatchedFile {
     /// `None` for the log, whose frames are verified by their own checksums at each read.
     hashes: Option<Mutex<BlockHashes>>,
     lost: OnceLock<&'static str>,
+    /// Set together with `lost`, and shared by all files of the disk.
+    any_lost: Arc<AtomicBool>,
     damage: OnceLock<String>,
 }
 
@@ -39,13 +42,18 @@ struct Written {
 }
 
 impl WatchedFile {
-    pub(super) fn new(file: Arc<dyn DiskFile>, is_database: bool) -> io::Result<Self> {
+    pub(super) fn new(
+        file: Arc<dyn DiskFile>,
+        is_database: bool,
+        any_lost: Arc<AtomicBool>,
+    ) -> io::Result<Self> {
         let len = file.len()?;
         let watched = Self {
             file,
             written: Mutex::default(),
             hashes: is_database.then(Mutex::default),
             lost: OnceLock::new(),
+            any_lost,
             damage: OnceLock::new(),
         };
         watched.resized(&mut watched.written.lock(), len);
@@ -75,8 +83,14 @@ impl WatchedFile {
         self.lost.get().copied()
     }
 
+    /// Returns whether an earlier write or check has found that the file is lost.
+    pub(super) fn is_known_lost(&self) -> bool {
+        self.lost.get().is_some()
+    }
+
     fn lose(&self, why: &'static str) {
         self.lost.get_or_init(|| why);
+        self.any_lost.store(true, Ordering::Release);
     }
 
     /// Marks the file as lost unless it still has the last write and, if asked, its length. This also

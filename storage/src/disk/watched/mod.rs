@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 
 use firstcome_fault::{Bug, armed};
@@ -29,6 +30,21 @@ pub(crate) struct WatchedDisk {
     files: Mutex<BTreeMap<PathBuf, Weak<WatchedFile>>>,
     /// Held while names are changed or checked, so that a check never sees half of a change.
     naming: Mutex<()>,
+    /// Whether any file was ever lost. It saves looking at each file after every write.
+    any_lost: Arc<AtomicBool>,
+}
+
+/// Tells whether a data directory is known to have lost a file. It does no I/O, and keeps no file open.
+#[derive(Clone, Debug)]
+pub struct LossDetector(pub(crate) Arc<WatchedDisk>);
+
+impl LossDetector {
+    /// Returns whether a write or a check has found that the log or a database was deleted, replaced
+    /// or cut short. Writes still succeed then, but would not survive a restart.
+    pub fn has_found_loss(&self) -> bool {
+        self.0.any_lost.load(Ordering::Acquire)
+            && self.0.in_use().iter().any(|(_, file)| file.is_known_lost())
+    }
 }
 
 fn name_of(path: &Path) -> &str {
@@ -37,7 +53,7 @@ fn name_of(path: &Path) -> &str {
 
 impl WatchedDisk {
     pub(crate) fn new(disk: Arc<dyn Disk>) -> Self {
-        Self { disk, files: Mutex::default(), naming: Mutex::default() }
+        Self { disk, files: Mutex::default(), naming: Mutex::default(), any_lost: Arc::default() }
     }
 
     fn watch(&self, path: &Path, file: Arc<dyn DiskFile>) -> io::Result<Arc<dyn DiskFile>> {
@@ -45,7 +61,7 @@ impl WatchedDisk {
         if !is_database && !name_of(path).starts_with("log.") {
             return Ok(file);
         }
-        let file = Arc::new(WatchedFile::new(file, is_database)?);
+        let file = Arc::new(WatchedFile::new(file, is_database, Arc::clone(&self.any_lost))?);
         self.files.lock().insert(path.to_owned(), Arc::downgrade(&file));
         Ok(file)
     }
