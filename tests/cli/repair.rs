@@ -13,7 +13,7 @@ use crate::support::relay::Relay;
 use crate::support::serve::{SERVE, serving, terminate};
 
 /// Starts three nodes that repair themselves, and sells three units.
-fn shop() -> (Cluster, String) {
+pub(crate) fn shop() -> (Cluster, String) {
     let mut cluster = Cluster::repairing();
     cluster.restart(&[0, 1, 2]);
     let sale = cluster.sale(10, "2026-01-01T00:00:00Z");
@@ -23,7 +23,7 @@ fn shop() -> (Cluster, String) {
 }
 
 /// Deletes the directory of a running node, which may be adding a file just then.
-fn delete_directory(cluster: &Cluster, at: usize) {
+pub(crate) fn delete_directory(cluster: &Cluster, at: usize) {
     until("it is deleted", || fs::remove_dir_all(cluster.data(at)).ok());
 }
 

@@ -6,13 +6,40 @@ use firstcome_domain::audit::command::AutomaticChange;
 
 use crate::core::{Core, files};
 use crate::interface::fatal::DamageKind;
+use crate::interface::mode::Mode;
 use crate::interface::plan::MembershipChange;
 use crate::membership::admin;
 use crate::monitor::report;
 use crate::network::protocol::{
-    AdminRequest, BootstrapReply, Recollection, RepairRequest, RepairStep, Roster,
+    AdminRequest, BootstrapReply, REMOVED_BY_OPERATOR, Recollection, RepairRequest, RepairStep,
+    Roster,
 };
 use crate::read_index;
+
+/// Why this node does not confirm a step of a repair. The damaged node shows the text to its operator.
+#[derive(Debug, thiserror::Error)]
+enum Refusal {
+    #[error("it belongs to cluster {0}")]
+    OtherCluster(String),
+    #[error("the certificate does not allow that")]
+    Certificate,
+    #[error("it lacks changes that the damaged node has seen")]
+    Outdated,
+    #[error("it has lost files too")]
+    FilesLost,
+    #[error("the state hashes of the voters differ")]
+    Disputed,
+    #[error("member {0} still runs, so the damaged node may be a copy of it")]
+    MemberRuns(u64),
+    #[error("the damaged node has become member {0} meanwhile")]
+    Rejoined(u64),
+    #[error("the damaged member cannot be removed: {0}")]
+    NotRemoved(String),
+    #[error("it has no working majority")]
+    NoMajority,
+    #[error("{REMOVED_BY_OPERATOR}")]
+    RemovedByOperator,
+}
 
 /// Answers a damaged node. `certified` is the member id in its certificate, if it has one.
 pub(crate) async fn reply(
@@ -20,25 +47,36 @@ pub(crate) async fn reply(
     request: &RepairRequest,
     certified: Option<u64>,
 ) -> BootstrapReply {
+    match carry_out(core, request, certified).await {
+        Ok(roster) => BootstrapReply::Standing(roster),
+        Err(refusal) => BootstrapReply::Refused(refusal.to_string()),
+    }
+}
+
+/// Does the step that a damaged node asks for, and returns the members with its place among them.
+async fn carry_out(
+    core: &Arc<Core>,
+    request: &RepairRequest,
+    certified: Option<u64>,
+) -> Result<Roster, Refusal> {
     let standing = standing(core.roster(), request);
     if request.cluster.as_ref().is_some_and(|(uuid, _)| *uuid != core.identity.cluster_uuid) {
-        return BootstrapReply::Refused(format!("this is cluster {}", core.identity.cluster_uuid));
+        return Err(Refusal::OtherCluster(core.identity.cluster_uuid.clone()));
     }
     if certified.is_some() && (certified != standing.node_id || request.step == RepairStep::Remove)
     {
-        return BootstrapReply::Refused("its certificate does not allow that".to_owned());
+        return Err(Refusal::Certificate);
     }
     if let Some(id) = standing.node_id
         && !hear_member(core, id, request)
     {
-        return BootstrapReply::Later;
+        return Err(Refusal::Outdated);
     }
-    let answer = match request.step {
-        RepairStep::Report => Some(standing),
+    match request.step {
+        RepairStep::Report => Ok(standing),
         RepairStep::Confirm => confirm(core, request).await,
         RepairStep::Remove => remove(core, request).await,
-    };
-    answer.map_or(BootstrapReply::Later, BootstrapReply::Standing)
+    }
 }
 
 /// Records the damage of member `id` for the alarm, and compares what it remembers with this node's
@@ -72,34 +110,72 @@ fn standing(roster: Roster, caller: &RepairRequest) -> Roster {
     Roster { node_id: found.map(|(id, _)| *id), ..roster }
 }
 
-/// Returns the committed members and the caller's id among them, or `None` unless a healthy majority
-/// works without the caller.
-async fn confirm(core: &Arc<Core>, request: &RepairRequest) -> Option<Roster> {
+/// Returns the committed members and the caller's id among them. Fails unless a healthy majority works
+/// without the caller, and also if an operator has removed the caller.
+async fn confirm(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Refusal> {
     let state = core.state.clone();
-    let has_files = files::spawn_blocking(move || state.lost_file().is_none()).await.ok()?;
-    read_index::linearize(core).await.ok()?;
-    let standing = standing(core.roster_of(&core.meta().ok()?.stored_membership()), request);
-    // If that member answers, the caller is only a copy of it.
-    if let Some(id) = standing.node_id
-        && report::of_member(core, id).await.is_some()
-    {
-        return None;
+    let lost_file = files::spawn_blocking(move || state.lost_file()).await;
+    if !matches!(lost_file, Ok(None)) {
+        return Err(Refusal::FilesLost);
     }
-    (has_files && !core.health.is_disputed()).then_some(standing)
+    read_index::linearize(core).await.map_err(|_| Refusal::NoMajority)?;
+    if core.is_in(Mode::Disputed) {
+        return Err(Refusal::Disputed);
+    }
+    let meta = core.meta().map_err(|_| Refusal::FilesLost)?;
+    let standing = standing(core.roster_of(&meta.stored_membership()), request);
+    match standing.node_id {
+        Some(id) if report::of_member(core, id).await.is_some() => Err(Refusal::MemberRuns(id)),
+        None if is_removed_by_operator(core, request).await? => Err(Refusal::RemovedByOperator),
+        _ => Ok(standing),
+    }
 }
 
-/// Asks the leader to remove the caller's member id. Returns the remaining members once that is
-/// committed, or `None` if the caller must ask again.
-async fn remove(core: &Arc<Core>, request: &RepairRequest) -> Option<Roster> {
-    if let Some(id) = confirm(core, request).await?.node_id {
-        let removal = MembershipChange::Remove(id);
-        // The caller asks again and again, so a refusal must come before the entry in the audit log.
-        report::settled(core).await.ok()?.plan(removal).ok()?;
-        // A request that was delayed must not remove the member that the caller has become since.
-        request.node_id.filter(|old| *old == id)?;
-        admin::audit(core, AutomaticChange::RemoveDamaged(id)).await.ok()?;
-        admin::send_to_leader(core, AdminRequest::Change(removal)).await.ok()?;
-        tracing::warn!(id, name = request.name, "removed a damaged member, which will join again");
+/// Returns whether a caller that is no longer a member was removed by an operator, and not only for
+/// its repair.
+async fn is_removed_by_operator(
+    core: &Arc<Core>,
+    request: &RepairRequest,
+) -> Result<bool, Refusal> {
+    let Some(old_id) = request.node_id else { return Ok(false) };
+    // An id of another history says nothing about this one.
+    if request.cluster != core.roster().cluster {
+        return Ok(false);
     }
-    confirm(core, request).await.filter(|it| it.node_id.is_none())
+    let core = Arc::clone(core);
+    let name = request.name.clone();
+    let search = files::spawn_blocking(move || {
+        core.read(|rows| core.application.is_removed_by_operator(rows, &name, old_id))
+    });
+    match search.await {
+        Ok(Ok(is_removed)) => Ok(is_removed),
+        Ok(Err(_)) | Err(_) => Err(Refusal::FilesLost),
+    }
+}
+
+/// Asks the leader to remove the caller's member id, and returns the remaining members once that is
+/// committed.
+async fn remove(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Refusal> {
+    let before = confirm(core, request).await?;
+    let Some(id) = before.node_id else { return Ok(before) };
+    // A request that was delayed must not remove the member that the caller has become since.
+    if request.node_id != Some(id) {
+        return Err(Refusal::Rejoined(id));
+    }
+    let removal = MembershipChange::Remove(id);
+    // The caller asks again and again, so a refusal must come before the entry in the audit log.
+    let status = report::settled(core).await.map_err(|_| Refusal::NoMajority)?;
+    status.plan(removal).map_err(Refusal::NotRemoved)?;
+    admin::audit(core, AutomaticChange::RemoveDamaged(id))
+        .await
+        .map_err(|_| Refusal::NoMajority)?;
+    let removed = admin::send_to_leader(core, AdminRequest::Change(removal)).await;
+    removed.map_err(|failure| Refusal::NotRemoved(failure.to_string()))?;
+    tracing::warn!(id, name = request.name, "removed a damaged member, which will join again");
+
+    let after = confirm(core, request).await?;
+    match after.node_id {
+        Some(id) => Err(Refusal::Rejoined(id)),
+        None => Ok(after),
+    }
 }

@@ -14,7 +14,7 @@ use crate::interface::fatal::DamageKind;
 use crate::membership::bootstrap;
 use crate::network::memory::Remembered;
 use crate::network::protocol::{
-    BootstrapReply, BootstrapRequest, RepairRequest, RepairStep, Roster,
+    BootstrapReply, BootstrapRequest, REMOVED_BY_OPERATOR, RepairRequest, RepairStep, Roster,
 };
 
 /// How long a node that is about to exit waits for its peers to hear why.
@@ -39,8 +39,18 @@ pub(super) struct Call<'a> {
     pub(super) committed: Option<LogId>,
 }
 
+/// Why a peer did not confirm a step of a repair.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Unconfirmed {
+    #[error("an operator has removed this node")]
+    Removed,
+    /// The reason names the peer.
+    #[error("{0}")]
+    Later(String),
+}
+
 impl Call<'_> {
-    async fn send(&self, address: String, step: RepairStep) -> Option<Roster> {
+    async fn send(&self, address: String, step: RepairStep) -> Result<Roster, Unconfirmed> {
         let remembered = Remembered::read(&*self.options.disk, &self.options.data_dir)
             .filter(|it| it.roster.cluster == self.roster.cluster)
             .unwrap_or_default();
@@ -59,18 +69,16 @@ impl Call<'_> {
                 .max_by_key(|it| it.index()),
         });
         let peer = Peer { name: String::new(), api: String::new(), peer: address };
-        match bootstrap::contact(self.options, &peer, &request).await {
-            Ok(BootstrapReply::Standing(roster)) => Some(roster),
-            reply => {
-                tracing::debug!(
-                    peer = peer.peer,
-                    ?step,
-                    ?reply,
-                    "a peer does not help with the repair"
-                );
-                None
+        let answer = match bootstrap::contact(self.options, &peer, &request).await {
+            Ok(BootstrapReply::Standing(roster)) => return Ok(roster),
+            Ok(BootstrapReply::Refused(why)) if why == REMOVED_BY_OPERATOR => {
+                return Err(Unconfirmed::Removed);
             }
-        }
+            Ok(BootstrapReply::Refused(why)) => format!("says that {why}"),
+            Ok(_) => "cannot help yet".to_owned(),
+            Err(error) => format!("does not answer ({error})"),
+        };
+        Err(Unconfirmed::Later(format!("{} {answer}", peer.peer)))
     }
 
     /// Reports the damage to all peers at once, and returns the members that each of them knows.
@@ -82,13 +90,15 @@ impl Call<'_> {
     }
 
     /// Asks the peers in turn for a step of the repair, and returns the first answer that a majority
-    /// has confirmed.
-    pub(super) async fn confirmed(&self, step: RepairStep) -> Option<Roster> {
+    /// has confirmed. If there is none, the error has the reason of each peer.
+    pub(super) async fn confirmed(&self, step: RepairStep) -> Result<Roster, Unconfirmed> {
+        let mut reasons = Vec::new();
         for address in addresses(self.options, self.roster) {
-            if let Some(roster) = self.send(address, step).await {
-                return Some(roster);
+            match self.send(address, step).await {
+                Err(Unconfirmed::Later(reason)) => reasons.push(reason),
+                answer => return answer,
             }
         }
-        None
+        Err(Unconfirmed::Later(reasons.join(", and ")))
     }
 }

@@ -10,8 +10,9 @@ use super::calls::Call;
 use crate::core::options::Options;
 use crate::core::{Core, clock, files};
 use crate::interface::fatal::{DamageKind, exit, storage_exit_code};
+use crate::interface::mode::Mode;
 use crate::interface::result::StartError;
-use crate::membership::bootstrap;
+use crate::membership::{bootstrap, promotion};
 use crate::network::memory::Remembered;
 use crate::network::protocol::Roster;
 use crate::recovery::damage::{DamageRecord, Stage};
@@ -23,6 +24,20 @@ const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
 pub(crate) async fn after_failure(core: &Core) -> bool {
+    let is_due = record_failure(core).await;
+    // The damage may have taken the record of its role too, if an earlier repair was still under way.
+    if is_due
+        && core.is_in(Mode::Repairing)
+        && let Err(error) = promotion::intend(&core.options)
+    {
+        tracing::error!(?error, "cannot record that this node is meant to be a voter");
+    }
+    is_due
+}
+
+/// Records the damage behind a running node's fatal error, if there is any. Returns whether the node
+/// may repair it.
+async fn record_failure(core: &Core) -> bool {
     let Some((exit_code, reason)) = core.fatal.first() else { return false };
     let now_ms = core.clock.now().get();
     if exit_code == exit::REMOVED {
@@ -106,17 +121,19 @@ async fn after_io_error(options: &Options, roster: Roster, now_ms: i64) -> bool 
     may_repair(options, &record).await && save(options, &record)
 }
 
-/// Decides whether a node whose id was removed should join again instead of exiting, and records that.
+/// Decides whether a node whose id was removed should start over instead of exiting, and records that.
 /// It should if a repair is under way, or if its disk was set back to a time before its last repair.
 async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
+    if !options.repair {
+        return false;
+    }
+    // The cluster itself removes a learner whose joining was interrupted. Before the repair moves
+    // any file again, it asks the peers whether an operator did this instead.
     if let Ok(Some(record)) = DamageRecord::read(&*options.disk, &options.data_dir)
         && record.stage == Stage::Joining
     {
         let at_ms = now_ms.max(record.at_ms + 1);
         return save(options, &DamageRecord { stage: Stage::Moving, at_ms, ..record });
-    }
-    if !options.repair {
-        return false;
     }
     let known = Call { options, roster: &roster, damage: None, committed: None }.report().await;
     let Some(later) = known.into_iter().find(|it| it.node_id > roster.node_id) else {

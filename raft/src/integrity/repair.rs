@@ -9,20 +9,24 @@ use std::time::Duration;
 
 use firstcome_storage::dir::{self, quarantine};
 use firstcome_storage::inspect::LogFiles;
-use firstcome_storage::{Error, codec};
+use firstcome_storage::{DataDir, Error, codec};
 
-use super::calls::{self, Call};
+use super::calls::{self, Call, Unconfirmed};
 use super::leave;
 use crate::core::options::{JoinOptions, Options};
 use crate::core::{Core, files};
 use crate::format::stored::LogId;
 use crate::interface::fatal::{DamageKind, exit};
 use crate::interface::result::StartError;
-use crate::network::protocol::{RepairStep, Roster};
+use crate::membership::promotion;
+use crate::network::protocol::{RepairStep, Request, Roster};
 use crate::recovery::damage::{DamageRecord, Stage};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
+/// How often a node that waits for the shop's data checks that a leader is in touch.
+const COPY_CHECK_PERIOD: Duration = Duration::from_secs(2);
+const COPYING: &str = "it is copying the shop's data for its repair";
 
 /// Continues a recorded repair before the node opens its files, and changes `options` so that it
 /// joins. Waits for as long as there is no majority. Returns the record that still applies, if any.
@@ -37,6 +41,12 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         return Ok(Some(record));
     }
     let _lock = dir::take_lock(&*disk, &path)?;
+    // An operator may have removed the node while it was down. If it has its new id, it learns that
+    // as any member does, and the earlier stages ask the peers anyway.
+    let has_no_id = record.stage == Stage::Joining && DataDir::is_vacant_on(&*disk, &path)?;
+    if record.stage == Stage::Moving || has_no_id {
+        wait_for(RepairStep::Confirm, options, &record).await?;
+    }
     if record.stage == Stage::Found {
         if !leave::may_repair(options, &record).await {
             if record.kind != DamageKind::Corrupt || dir::read_identity(&*disk, &path).is_err() {
@@ -67,6 +77,9 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
     // A learner may have been on its way to becoming a voter.
     let as_learner =
         record.roster.is_learner() && options.join.as_ref().is_none_or(|it| it.as_learner);
+    if !as_learner {
+        promotion::intend(options)?;
+    }
     options.join =
         Some(JoinOptions { peers: calls::addresses(options, &record.roster), as_learner });
     options.bootstrap = false;
@@ -76,47 +89,93 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
 /// If the node is being repaired, waits until it has applied the log up to its own joining, or has
 /// failed. Buyers still reach its address, and must not be answered from an empty shop.
 pub(crate) async fn catch_up(core: &Core) {
-    let is_repairing = core.health.repair.lock().is_some();
+    if core.health.repair.lock().is_none() {
+        return;
+    }
     let has_joined = || {
         core.meta().is_ok_and(|it| it.stored_membership().nodes().any(|(id, _)| *id == core.id()))
     };
-    while is_repairing && !has_joined() && core.fatal.first().is_none() {
-        core.options.starting.waits_for("it is copying the shop's data for its repair".to_owned());
-        tokio::time::sleep(CATCH_UP_PAUSE).await;
+    core.options.starting.waits_for(COPYING);
+    let wait = async {
+        while !has_joined() && core.fatal.first().is_none() {
+            tokio::time::sleep(CATCH_UP_PAUSE).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = wait => {}
+        () = watch_copy(core) => {}
+    }
+}
+
+/// Says why the copy of the shop's data has not begun, whenever no leader sends it. Never returns.
+async fn watch_copy(core: &Core) {
+    let record = DamageRecord::read(&*core.options.disk, &core.options.data_dir).ok().flatten();
+    let members = record.map(|it| it.roster.members).unwrap_or_default();
+    let mut has_warned = false;
+    loop {
+        tokio::time::sleep(COPY_CHECK_PERIOD).await;
+        if core.leadership.had_quorum_within(COPY_CHECK_PERIOD) {
+            core.options.starting.waits_for(COPYING);
+            has_warned = false;
+            continue;
+        }
+        // Without a log this node knows no members, so it would never hear of its own removal. A
+        // member that is called says so, which stops the node.
+        for (id, address) in members.iter().filter(|(_, it)| it.name != core.options.name) {
+            let member = core.pool.unshared(*id, &address.clone().into_raft());
+            drop(member.call(Request::Clock, core.options.rpc_timeout).await);
+        }
+        let why =
+            "no leader sends it the shop's data: the others lack a majority, or cannot call it";
+        core.options.starting.waits_for(format!("its repair is waiting, because {why}"));
+        if !has_warned {
+            tracing::warn!("repair: waiting, because {why}");
+            has_warned = true;
+        }
     }
 }
 
 /// Asks the peers for a step of the repair until a majority has confirmed it, and returns the members
-/// that they report. Fails if the cluster was restored or recovered without this node.
+/// that they report. Meanwhile the log, the health checks and the peers' alarm say why it waits. Fails
+/// if an operator has removed this node, or the cluster was restored or recovered without it.
 async fn wait_for(
     step: RepairStep,
     options: &Options,
     record: &DamageRecord,
 ) -> Result<Roster, StartError> {
-    let text = format!(
+    let intention = format!(
         "{}; it repairs itself once the other nodes have a majority with all confirmed changes",
         record.reason
     );
-    tracing::warn!(?step, "repair: {text}");
-    options.starting.waits_for(format!("its data is damaged: {text}"));
-    let (damage, committed) = (Some((record.kind, text)), committed_mark(options).await);
-    let call = Call { options, roster: &record.roster, damage, committed };
+    let committed = committed_mark(options).await;
+    let mut text = intention.clone();
+    let mut logged = String::new();
     loop {
+        if logged != text {
+            tracing::warn!(?step, "repair: {text}");
+            options.starting.waits_for(format!("its data is damaged: {text}"));
+            logged.clone_from(&text);
+        }
+        let damage = Some((record.kind, text));
+        let call = Call { options, roster: &record.roster, damage, committed };
         // Every peer must hear what this node remembers of it, before any of them confirms a step.
         call.report().await;
         match call.confirmed(step).await {
-            Some(roster)
+            Ok(roster)
                 if record.roster.cluster.is_none() || roster.cluster == record.roster.cluster =>
             {
                 return Ok(roster);
             }
-            Some(_) => {
+            Ok(_) => {
                 let reason = "the cluster was recovered without this node: move its data directory \
                               away, and let it join";
                 return Err(StartError::Failed { code: exit::IDENTITY, reason: reason.to_owned() });
             }
-            None => tokio::time::sleep(RETRY_PAUSE).await,
+            Err(Unconfirmed::Removed) => return Err(StartError::Removed),
+            Err(Unconfirmed::Later(why)) => text = format!("{intention}; at the moment, {why}"),
         }
+        tokio::time::sleep(RETRY_PAUSE).await;
     }
 }
 

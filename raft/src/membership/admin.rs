@@ -449,7 +449,7 @@ async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
         return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
     };
     let (seen, topology) = (core.membership(), core.links.topology(core.id()));
-    if !topology.has_majority(id, seen.membership().get_joint_config(), None) {
+    if !topology.has_majority(id, seen.membership().get_joint_config()) {
         Some(format!("member {id} lacks sound links to a majority; `firstcome doctor` says which"))
     } else if report.is_drained {
         Some(format!("member {id} is drained"))

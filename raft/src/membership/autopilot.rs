@@ -1,6 +1,6 @@
 //! Autopilot: the changes that need no operator. A leader that is drained or has a slow disk
-//! transfers leadership, a node that joined is promoted, an interrupted joint change is finished,
-//! and dead learners are removed. Dead voters never are.
+//! transfers leadership, an interrupted joint change is finished, and dead learners are removed.
+//! Dead voters never are. A node that has joined asks for its own [promotion](super::promotion).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,31 +24,6 @@ const SYNCS_MIN: u32 = 20;
 const SYNC_WINDOW: Duration = Duration::from_secs(5);
 /// An idle node forgets the speed of its disk after this long, so that an alarm can end.
 const SYNC_MEMORY: Duration = Duration::from_mins(1);
-
-/// Makes this node a voter once it has been in sync for `promote_after` without a break.
-pub(crate) async fn become_voter(core: Arc<Core>) {
-    let promotion = MembershipChange::Promote(core.id());
-    let mut in_sync_since = None;
-    while !core.membership().voter_ids().any(|id| id == core.id()) {
-        tokio::time::sleep(PERIOD).await;
-        if !report::status(&core, false).await.is_ok_and(|status| status.plan(promotion).is_ok()) {
-            in_sync_since = None;
-        } else if in_sync_since.get_or_insert_with(Instant::now).elapsed()
-            >= core.options.promote_after
-        {
-            if admin::audit(&core, AutomaticChange::Promote(core.id())).await.is_ok() {
-                match admin::send_to_leader(&core, AdminRequest::Change(promotion)).await {
-                    Ok(_) => break,
-                    Err(failure) => {
-                        tracing::warn!(%failure, "this node was not promoted; trying again");
-                    }
-                }
-            }
-            in_sync_since = None;
-        }
-    }
-    tracing::info!("this node is a voter");
-}
 
 /// Runs the leader's periodic upkeep: removes dead learners, and hands leadership over if this node
 /// is drained. A drained node still stands for election, because it may be the only one that can
@@ -121,7 +96,11 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
             !time.is_zero() && time * 2 < mean && status.require_in_sync(member).is_ok()
         };
         let voters = status.members.iter().filter(|member| member.role == MemberRole::Voter);
-        let faster: Vec<u64> = voters.filter(is_faster).map(|member| member.id).collect();
+        let mut faster: Vec<u64> = voters.filter(is_faster).map(|member| member.id).collect();
+        // A voter that reaches fewer of the others would hand leadership straight back.
+        let topology = core.links.topology(core.id());
+        let voter_ids: Vec<u64> = core.membership().voter_ids().collect();
+        faster.retain(|id| topology.reaches_as_far(*id, core.id(), &voter_ids));
         for to in faster {
             if admin::execute(&core, AdminRequest::Transfer(Some(to))).await.is_ok() {
                 tracing::warn!(to, "handed leadership over because this disk is slow");

@@ -5,3 +5,4 @@ pub(crate) mod autopilot;
 pub(crate) mod bootstrap;
 pub(crate) mod clone_check;
 pub(crate) mod feature_level;
+pub(crate) mod promotion;

@@ -29,6 +29,10 @@ pub(crate) const PROTOCOL: u16 = 4;
 /// The oldest one that it still speaks.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
 
+/// The text of [`BootstrapReply::Refused`] that ends a repair for good. After any other text the caller
+/// asks again, and so does release 0.6.0 after this one.
+pub(crate) const REMOVED_BY_OPERATOR: &str = "an operator has removed this node";
+
 /// What a connection is for; each kind has its own, so that none waits behind another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Channel {

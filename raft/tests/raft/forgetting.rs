@@ -4,14 +4,15 @@
 
 use std::fs;
 use std::os::unix::fs::FileExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Outcome, Refusal};
-use firstcome_raft::status::{DATA_CONFLICT, DATA_DAMAGED};
-use firstcome_raft::{Node, Options, StartError};
+use firstcome_raft::status::{DATA_CONFLICT, DATA_DAMAGED, STALE_DATA};
+use firstcome_raft::{Mode, Node, Options, StartError};
 use firstcome_storage::inspect::Inspection;
+use futures_util::FutureExt as _;
 
 use crate::cluster::{Cluster, DEADLINE, balances, eventually, insist, open_sale, order};
 use crate::shop::Shop;
@@ -154,8 +155,9 @@ async fn the_only_true_copy_is_not_overwritten() {
     assert!(cluster.node(c).poll_members().await.members[a].conditions.contains_key(DATA_CONFLICT));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_behind_its_backup_stays_closed() {
+/// Starts a lone node with a sale, and takes a snapshot of its disk. Then sells five units, and saves a
+/// backup, whose path it returns too.
+async fn lone_node_with_a_later_backup() -> (Cluster, PathBuf) {
     firstcome_fault::install_for_prove();
     let mut cluster = Cluster::start(1, |options| {
         options.backup_dir = options.data_dir.parent().unwrap().to_string_lossy().into();
@@ -163,16 +165,25 @@ async fn a_lone_node_behind_its_backup_stays_closed() {
         options.first_level = Level::FIRST;
     })
     .await;
-    open_sale(&cluster.node(0), 5).await;
+    open_sale(&cluster.node(0), 50).await;
     cluster.take_disk_snapshot(0).await;
     sell(&cluster.node(0), 0..5).await;
-    let mut backup = cluster.node(0).backup().await.unwrap();
-    let parts: Vec<_> = std::iter::from_fn(move || backup.next_part().unwrap()).collect();
     let file = cluster.data_dir(0).with_extension("backup");
-    fs::write(&file, parts.concat()).unwrap();
+    fs::write(&file, backup_of(&cluster.node(0)).await).unwrap();
+    (cluster, file)
+}
+
+async fn backup_of(node: &Node) -> Vec<u8> {
+    let mut backup = node.backup().await.unwrap();
+    std::iter::from_fn(move || backup.next_part().unwrap()).flatten().collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_node_behind_its_backup_stays_closed() {
+    let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     cluster.restart(0).await;
-    assert!(!cluster.node(0).is_stale());
+    assert!(!cluster.node(0).is_in(Mode::Stale));
     cluster.stop(0).await;
 
     cluster.start_from_disk_snapshot(0).await;
@@ -183,7 +194,48 @@ async fn a_lone_node_behind_its_backup_stays_closed() {
     cluster.stop(0).await;
     fs::remove_file(file).unwrap();
     cluster.restart(0).await;
-    assert!(cluster.node(0).is_stale());
+    assert!(cluster.node(0).is_in(Mode::Stale));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_node_closes_when_its_backups_are_mounted_late_even_if_its_log_has_passed_them() {
+    let (mut cluster, file) = lone_node_with_a_later_backup().await;
+    cluster.stop(0).await;
+    let lost = fs::read(&file).unwrap();
+    fs::remove_file(&file).unwrap();
+    cluster.start_from_disk_snapshot(0).await;
+    let node = cluster.node(0);
+    sell(&node, 10..30).await;
+
+    // Its own new backup is ahead of its start too, and the alarm would name it as the later one.
+    fs::write(file.with_file_name("own.backup"), backup_of(&node).await).unwrap();
+    fs::write(&file, lost).unwrap();
+    let why = eventually("it closes", || async {
+        node.poll_members().await.members[0].conditions.remove(STALE_DATA)
+    })
+    .await;
+    assert!(why.contains("n1.backup"), "{why}");
+    assert_eq!(insist(&node, order(9)).await.outcome, Outcome::Refused(Refusal::ShopClosed));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_write_that_finds_the_log_overwritten_is_not_confirmed() {
+    let cluster = Cluster::start(1, |_| ()).await;
+    let node = cluster.node(0);
+    open_sale(&node, 5).await;
+    let log = cluster.data_dir(0).join("log.00000001");
+    let earlier = fs::read(&log).unwrap();
+    sell(&node, 0..1).await;
+    fs::File::options().write(true).open(&log).unwrap().write_all_at(&earlier, 0).unwrap();
+
+    let reply = node.propose(order(1)).await;
+    assert!(reply.is_err(), "{reply:?}");
+    eventually("it says that it may hold the last copy", || async {
+        node.poll_members().await.members[0].conditions.remove(DATA_DAMAGED)
+    })
+    .await;
+    assert!(node.failed().now_or_never().is_none(), "it stays up");
+    assert_eq!(balances(&node).held, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,0 +1,96 @@
+//! A learner that is meant to be a voter asks for its promotion, once it is in sync.
+//!
+//! A node that repairs itself records that intention in a file. Its membership says only that it is a
+//! learner, so a restart or a second repair would otherwise leave the cluster one voter short. It
+//! takes no traffic while the file exists, so that a rolling restart waits for its vote.
+
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::command::AutomaticChange;
+use firstcome_storage::Error;
+
+use crate::core::options::Options;
+use crate::core::{Core, files};
+use crate::interface::plan::MembershipChange;
+use crate::interface::status::PROMOTION_BLOCKED;
+use crate::membership::admin;
+use crate::monitor::report;
+use crate::network::protocol::AdminRequest;
+
+/// An empty file in the data directory of a learner that is meant to be a voter.
+const FILE: &str = "awaits-vote";
+
+/// Time between two checks.
+const PERIOD: Duration = Duration::from_millis(500);
+
+/// How often the log says why a promotion is blocked.
+const LOG_PERIOD: Duration = Duration::from_secs(10);
+
+/// Records durably that this node is meant to be a voter.
+pub(crate) fn intend(options: &Options) -> Result<(), Error> {
+    let path = options.data_dir.join(FILE);
+    let write = || {
+        options.disk.create(&path)?.sync()?;
+        options.disk.sync_dir(&options.data_dir)
+    };
+    write().map_err(|source| Error::Io { path, source })
+}
+
+/// Returns whether [`intend`] was called, and the node has not become a voter since.
+pub(crate) fn is_intended(options: &Options) -> bool {
+    options.disk.open_read_only(&options.data_dir.join(FILE)).is_ok()
+}
+
+fn forget(options: &Options) -> io::Result<()> {
+    options.disk.remove(&options.data_dir.join(FILE))?;
+    options.disk.sync_dir(&options.data_dir)
+}
+
+/// Makes this node a voter once it has been in sync for `promote_after` without a break. Until then,
+/// it reports what prevents that, in the log and to `doctor`.
+pub(crate) async fn become_voter(core: Arc<Core>) {
+    let mut in_sync_since = None;
+    let mut logged_at = Instant::now();
+    while !core.has_vote() {
+        tokio::time::sleep(PERIOD).await;
+        let blocked = advance(&core, &mut in_sync_since).await.err();
+        if let Some(why) = &blocked {
+            in_sync_since = None;
+            if logged_at.elapsed() >= LOG_PERIOD {
+                tracing::warn!("this node is not a voter yet: {why}");
+                logged_at = Instant::now();
+            }
+        }
+        core.health.set_condition(PROMOTION_BLOCKED, blocked);
+    }
+    core.health.set_condition(PROMOTION_BLOCKED, None);
+    tracing::info!("this node is a voter");
+    if core.health.awaits_vote() {
+        core.health.set_awaits_vote(false);
+        if let Ok(Err(error)) = files::spawn_blocking(move || forget(&core.options)).await {
+            tracing::warn!(%error, "cannot delete {FILE} from the data directory");
+        }
+    }
+}
+
+/// Checks whether this node could be promoted, and asks for that if it could have been for long enough.
+/// Fails with the reason why it cannot be.
+async fn advance(core: &Arc<Core>, in_sync_since: &mut Option<Instant>) -> Result<(), String> {
+    // Its promotion is in the log already, and only has to be committed.
+    if core.membership().voter_ids().any(|id| id == core.id()) {
+        return Ok(());
+    }
+    let promotion = MembershipChange::Promote(core.id());
+    let status = report::status(core, false).await.map_err(|_| "it knows no leader")?;
+    status.plan(promotion)?;
+    if in_sync_since.get_or_insert_with(Instant::now).elapsed() < core.options.promote_after {
+        return Ok(());
+    }
+    *in_sync_since = None;
+    let audited = admin::audit(core, AutomaticChange::Promote(core.id())).await;
+    audited.map_err(|_| "its promotion could not be entered in the audit log")?;
+    let promoted = admin::send_to_leader(core, AdminRequest::Change(promotion)).await;
+    promoted.map(drop).map_err(|failure| failure.to_string())
+}

@@ -1,0 +1,149 @@
+//! A node in the middle of its repair: what it says, what it remembers, and that it stays removed.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::repair::{delete_directory, shop};
+use crate::support::cluster::{Cluster, free_ports, until};
+use crate::support::http::Request;
+
+/// Keeps a repaired node a learner for as long as a test takes.
+const NO_PROMOTION: &str = "--set=autopilot.promote_after=1h";
+
+impl Cluster {
+    /// Kills n3 and damages its database. Its next start has this further argument.
+    fn damage_third(&mut self, argument: &str) {
+        self.kill(&[2]);
+        fs::write(self.data(2).join("state.redb"), "damaged").expect("a file");
+        self.nodes[2].extra.push(argument.to_owned());
+    }
+
+    /// Waits until n3 has this member id, and is unready only because it lacks its vote.
+    fn until_third_awaits_its_vote(&self, id: u64) {
+        until("n3 waits for its vote", || {
+            let status = Request::get("/v1/cluster?consistency=local").by(&self.admin);
+            let seen_id = status.send(self.api(2)).ok()?.body["node_id"].as_u64()?;
+            let ready = Request::get("/readyz").send(self.api(2)).ok()?;
+            assert!(seen_id != id || ready.status == 503, "it is ready as a learner");
+            let failing = json!(["it is repairing itself, and is not a voter again yet"]);
+            (seen_id == id && ready.body["failing"] == failing).then_some(())
+        });
+    }
+
+    /// Asserts that n3 exits as a removed node, also after a restart, and is not a member.
+    fn assert_third_stays_out(&mut self) {
+        for _start in 0..2 {
+            assert_eq!(until("it exits", || self.exit_code(2)), 77, "{}", self.log(2));
+            self.spawn(2);
+        }
+        assert!(!self.insist("cluster members").contains("n3"));
+    }
+
+    /// Stops n3 after it has recorded its damage, and makes the record say that its repair has come to
+    /// `stage`. No member is removed, and no file is moved.
+    fn interrupt_third_at(&mut self, stage: &str) {
+        // Without a majority, the repair stays at its first stage.
+        self.kill(&[1]);
+        self.damage_third(NO_PROMOTION);
+        self.spawn(2);
+        self.doctor_says(2, "once the other nodes have a majority");
+        self.kill(&[2]);
+        self.restart(&[1]);
+        let file = self.data(2).join("damage.json");
+        let mut record: Value =
+            serde_json::from_slice(&fs::read(&file).expect("a record")).expect("JSON");
+        record["stage"] = json!(stage);
+        record.as_object_mut().expect("an object").remove("checksum");
+        fs::write(file, record.to_string()).expect("a file");
+    }
+}
+
+#[test]
+fn a_repaired_voter_is_ready_only_with_its_vote_whatever_interrupts_it() {
+    let (mut cluster, _) = shop();
+    cluster.damage_third(NO_PROMOTION);
+    cluster.spawn(2);
+    cluster.until_third_awaits_its_vote(4);
+    cluster.kill(&[2]);
+    cluster.spawn(2);
+    cluster.until_third_awaits_its_vote(4);
+
+    // The second repair finds only a learner in the membership, and no file at all.
+    delete_directory(&cluster, 2);
+    cluster.until_third_awaits_its_vote(5);
+    cluster.kill(&[2]);
+    cluster.nodes[2].extra.pop();
+    cluster.spawn(2);
+    assert_eq!(cluster.repaired(2, 4), (5, "voter".to_owned()));
+    until("its role is forgotten", || {
+        (!cluster.data(2).join("awaits-vote").exists()).then_some(())
+    });
+}
+
+#[test]
+fn a_node_that_is_removed_after_it_has_joined_again_stays_out() {
+    for is_down in [false, true] {
+        let (mut cluster, _) = shop();
+        cluster.damage_third(NO_PROMOTION);
+        cluster.spawn(2);
+        cluster.until_third_awaits_its_vote(4);
+        if is_down {
+            cluster.kill(&[2]);
+        }
+        cluster.insist("cluster remove n3 --yes");
+        if is_down {
+            cluster.spawn(2);
+        }
+        cluster.assert_third_stays_out();
+        assert_eq!(cluster.old_files(2).len(), 1, "its new files stay where they are");
+    }
+}
+
+#[test]
+fn a_node_that_is_removed_before_it_has_moved_its_files_stays_out() {
+    for stage in ["found", "leaving", "moving"] {
+        let (mut cluster, _) = shop();
+        cluster.interrupt_third_at(stage);
+        cluster.insist("cluster remove n3 --yes");
+        cluster.spawn(2);
+        cluster.assert_third_stays_out();
+        assert!(cluster.old_files(2).is_empty(), "{stage}");
+    }
+}
+
+#[test]
+fn a_repair_that_waits_for_a_majority_names_each_peer_and_its_reason() {
+    let (mut cluster, _) = shop();
+    cluster.kill(&[1]);
+    cluster.damage_third(NO_PROMOTION);
+    cluster.spawn(2);
+    let first = format!("{} says that it has no working majority", cluster.nodes[0].peer);
+    let second = format!("{} does not answer", cluster.nodes[1].peer);
+    for reason in [first, second] {
+        cluster.doctor_says(0, &reason);
+        cluster.doctor_says(2, &reason);
+        assert!(cluster.log(2).contains(&reason), "{}", cluster.log(2));
+    }
+}
+
+#[test]
+fn a_repair_whose_node_cannot_be_called_says_so_on_every_host() {
+    let (mut cluster, _) = shop();
+    cluster.damage_third(&format!("--set=node.listen.peer=127.0.0.1:{}", free_ports(1)[0]));
+    cluster.spawn(2);
+    let reason = format!("no node answers at {}", cluster.nodes[2].peer);
+    cluster.doctor_says(0, &format!("n3 asks to join, and is refused: {reason}"));
+    cluster.doctor_says(2, &reason);
+    until("it is logged", || cluster.log(2).contains(&reason).then_some(()));
+}
+
+#[test]
+fn a_promotion_that_is_blocked_says_why() {
+    let (mut cluster, _) = shop();
+    cluster.damage_third(NO_PROMOTION);
+    cluster.spawn(2);
+    cluster.until_third_awaits_its_vote(4);
+    cluster.kill(&[1]);
+    cluster.doctor_says(0, "n3 is not a voter yet: it knows no leader");
+}
