@@ -23,7 +23,7 @@
 //! | `store` | openraft's log storage and state machine |
 //! | `injection` | seeded bugs and the simulated machine |
 //! | `format` | log entries, votes and memberships |
-//! | `interface` | the application hooks, results and status |
+//! | `interface` | the application hooks, modes, results and status |
 
 mod core;
 mod election;
@@ -48,6 +48,7 @@ pub use firstcome_storage::cipher::{Cipher, Place};
 pub use injection::simulation;
 pub use interface::application::{Application, EarlyAnswer};
 pub use interface::fatal::{DamageKind, storage_exit_code};
+pub use interface::mode::{Activity, Mode};
 pub use interface::plan::{MembershipChange, Quorum};
 pub use interface::result::{Executed, Failure, FailureReason, Reply, StartError};
 pub use interface::status::{

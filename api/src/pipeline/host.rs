@@ -12,10 +12,11 @@ use firstcome_domain::image::Image;
 use firstcome_domain::image::sizes::ImageSizes;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::restore::ShopMode;
 use firstcome_domain::session::SessionKind;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _, restore};
+use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
@@ -35,6 +36,7 @@ use crate::app::App;
 use crate::caller::Caller;
 use crate::request::body;
 use firstcome_domain::Role;
+use firstcome_raft::Mode;
 
 /// An upper bound on the size of a node's metrics.
 const METRICS_BYTES_MAX: usize = 4 << 20;
@@ -175,7 +177,7 @@ impl Host for NodeHost {
             level: rows.level(),
             pay_within_seconds: rows.settings().pay_within_ms / 1000,
             settings: rows.get(()).unwrap_or_default(),
-            is_closed: self.app.node.is_stale() || restore::is_on_hold(rows),
+            is_closed: self.app.node.is_in(Mode::Stale) || ShopMode::of(rows) != ShopMode::Open,
         });
         read.ok()
     }

@@ -34,7 +34,7 @@ use firstcome_api_types::operation::{INTERVENTIONS, Verb};
 use firstcome_domain::{Permission, Revision};
 use firstcome_http::{Accept, AcceptTyped, HTML_POLICY, PeerAddress, Priority};
 use firstcome_i18n::Locale;
-use firstcome_raft::Executed;
+use firstcome_raft::{Executed, Mode};
 use firstcome_secrets::token::access::Bearer;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
@@ -428,7 +428,7 @@ fn respond(
         headers.insert(header::CACHE_CONTROL, const { HeaderValue::from_static("no-store") });
     }
     // A client of a drained node connects again, and its load balancer picks another node.
-    if known.leaves_body || app.node.is_drained() {
+    if known.leaves_body || app.node.is_in(Mode::Drained) {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     app.options.cors.allow(sent.origin.as_ref(), &mut response);

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use firstcome_api::{ApiOptions, StartupGate};
-use firstcome_raft::Node;
+use firstcome_raft::{Activity, Mode, Node};
 use firstcome_services::alarm::HTTPS_CLOSED;
 use tokio::task::JoinSet;
 
@@ -62,13 +62,13 @@ impl Browsers {
         loop {
             let mut pause = PERIOD;
             let has_certificate = self.options.certificates.browser_acceptor().is_some();
-            let why_closed = if self.node.is_drained() {
+            let why_closed = if self.node.is_in(Mode::Drained) {
                 Some("the node is drained")
-            } else if self.node.may_be_clone() {
+            } else if self.node.is_in(Mode::Cloned) {
                 Some("it may be the copy of another host")
             } else if !has_certificate {
                 Some("there is no certificate")
-            } else if self.node.can_sell() {
+            } else if self.node.may(Activity::Serve) {
                 sold_at = Instant::now();
                 None
             } else if sold_at.elapsed() < self.patience {
@@ -95,7 +95,7 @@ impl Browsers {
                 }
             }
             // A node that is drained or cannot sell closes the port too, but other alarms say that.
-            if open.is_some() || self.node.is_drained() || !self.node.can_sell() {
+            if open.is_some() || self.node.is_in(Mode::Drained) || !self.node.may(Activity::Serve) {
                 was_fine_at = Instant::now();
             }
             let fault = (was_fine_at.elapsed() > ALARM_AFTER)

@@ -1,6 +1,6 @@
 //! The application hooks that Raft calls: what is refused early, and what the leader does by itself.
 
-use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::audit::{self, AuditEntry};
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
 };
@@ -8,7 +8,7 @@ use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::keyring::Keyring;
-use firstcome_domain::restore::{self, Restored, StaleData};
+use firstcome_domain::restore::{self, Restored, ShopMode, StaleData};
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{
@@ -106,6 +106,14 @@ impl Application for Shop {
 
     fn restored_to(&self, rows: &ReadView) -> Option<Millis> {
         rows.get::<Restored>(()).map(|restored| restored.to)
+    }
+
+    fn is_on_hold(&self, rows: &ReadView) -> bool {
+        ShopMode::of(rows) != ShopMode::Open
+    }
+
+    fn is_removed_by_operator(&self, rows: &ReadView, name: &str, old_id: u64) -> bool {
+        audit::is_removed_by_staff(rows, name, old_id)
     }
 
     fn checks_new_leaders(&self, rows: &ReadView) -> bool {

@@ -17,7 +17,6 @@ use firstcome_raft::Node;
 use firstcome_storage::query::{Attention, Direction, OrderFilter, ReadView};
 use jiff::Timestamp;
 
-use crate::after_restore::runs_effects;
 use crate::mail::Mailer;
 
 const PERIOD: Duration = Duration::from_secs(1);
@@ -37,7 +36,7 @@ pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
         if !(node.is_leader()
             && node.level().has(Feature::DailyMail)
             && mailer.has_transport()
-            && runs_effects(&node))
+            && node.runs_effects())
         {
             continue;
         }

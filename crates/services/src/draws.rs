@@ -22,7 +22,6 @@ use firstcome_storage::query::ReadView;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 
-use crate::after_restore::runs_effects;
 use crate::backup::BucketGate;
 use crate::beacon::Beacon;
 
@@ -81,7 +80,7 @@ impl DrawWorker {
         loop {
             node.pause(PERIOD, |rows| !awaited(rows, node.log_time()).is_empty()).await;
             let mut wanted = BTreeSet::new();
-            if runs_effects(node) {
+            if node.runs_effects() {
                 wanted = node.read(|rows| awaited(rows, node.log_time())).unwrap_or_default();
             }
             running.retain(|draw, task| {

@@ -10,8 +10,6 @@ use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use tokio::time::{Instant, sleep};
 
-use crate::after_restore::runs_effects;
-
 /// How often the leader looks for a step to take.
 const PERIOD: Duration = Duration::from_millis(100);
 /// The pause after a step that queued no mail, and after each mail. A mail costs more than a
@@ -29,7 +27,7 @@ pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>)
     loop {
         let per_day = per_day();
         let ready = node.read(|rows| ready(rows, node.log_time(), per_day));
-        let ready = ready.ok().filter(|_| runs_effects(&node)).unwrap_or_default();
+        let ready = ready.ok().filter(|_| node.runs_effects()).unwrap_or_default();
         if ready.is_empty() {
             node.pause(PERIOD, |rows| !under_way(rows, 1).is_empty()).await;
         }

@@ -15,8 +15,6 @@ use firstcome_domain::order_archive::{
 use firstcome_domain::{Action, Command, OrderId, Outcome, Refusal, UserId, View as _};
 use firstcome_raft::{Failure, Node};
 
-use crate::after_restore::runs_effects;
-
 /// How often the leader looks for something to archive.
 const PERIOD: Duration = Duration::from_secs(1);
 /// The pause between two files, which leaves most of the time to purchases.
@@ -43,7 +41,7 @@ pub async fn archive_orders(node: Node) {
     let mut search = Search::default();
     loop {
         let mut ahead = search;
-        let stepped = if runs_effects(&node) { step(&node, &mut ahead).await } else { Ok(false) };
+        let stepped = if node.runs_effects() { step(&node, &mut ahead).await } else { Ok(false) };
         let pause = match stepped {
             Ok(has_more) => {
                 search = ahead;

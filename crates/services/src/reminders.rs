@@ -17,7 +17,6 @@ use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use tokio::time::{Instant, sleep};
 
-use crate::after_restore::runs_effects;
 use crate::mail::Mailer;
 use crate::mailings::{PAUSE_PER_MAIL, pause_after_step, take_step};
 
@@ -49,7 +48,7 @@ pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
             gap: mailer.bulk_gap().max(PAUSE_PER_MAIL),
         };
         let planned =
-            runs_effects(node).then(|| node.read(|rows| plan(rows, node.log_time(), limits)));
+            node.runs_effects().then(|| node.read(|rows| plan(rows, node.log_time(), limits)));
         let (ready, warning) = planned.and_then(Result::ok).unwrap_or_default();
         node.set_condition(REMINDERS_LATE, warning);
         // The earliest opening goes first, and gets whatever the daily limit has left.

@@ -83,6 +83,7 @@ impl Services {
         data_dir: &Path,
     ) -> Arc<Connections> {
         let Self { backups, issuers, mailer, payments, sale_feed, shedder, webhooks, .. } = self;
+        backups.gate().hold_refunds(node);
 
         let connections = Connections::new(
             node.clone(),

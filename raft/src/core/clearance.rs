@@ -1,5 +1,6 @@
 //! A new leader runs no timers until the application has checked that its data is current.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -14,11 +15,21 @@ pub(crate) struct Clearance {
     pub(crate) index_at_start: u64,
     /// The latest term in which this node has led, and until when it waits in that term.
     latest: Mutex<Option<(u64, Instant)>>,
+    /// See [`crate::Mode::Unconfirmed`].
+    is_unconfirmed: AtomicBool,
 }
 
 impl Clearance {
     pub(crate) const fn new(index_at_start: u64) -> Self {
-        Self { index_at_start, latest: Mutex::new(None) }
+        Self { index_at_start, latest: Mutex::new(None), is_unconfirmed: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn is_unconfirmed(&self) -> bool {
+        self.is_unconfirmed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_unconfirmed(&self, is_unconfirmed: bool) {
+        self.is_unconfirmed.store(is_unconfirmed, Ordering::Relaxed);
     }
 
     /// Ends the wait of the leader of `term`.

@@ -6,10 +6,13 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::interface::status::{ApplicationStatus, DiskReport, STALE_DATA};
+use crate::interface::status::{ApplicationStatus, DiskReport, JOIN_REFUSED, STALE_DATA};
 
 /// How often a refused peer is logged: it calls again several times a second.
 const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
+
+/// How long a refused join is reported. A node that keeps trying asks each member far more often.
+const REFUSED_JOIN_TIME: Duration = Duration::from_secs(10);
 
 /// Kept in memory: a node that restarts is not drained, and measures again.
 #[derive(Default)]
@@ -25,8 +28,12 @@ pub(crate) struct Health {
     /// See [`crate::integrity::stale`].
     is_stale: AtomicBool,
     pub(crate) disk: Mutex<DiskReport>,
-    /// The damage that this node is being repaired for, and whether it was a voter.
-    pub(crate) repair: Mutex<Option<(String, bool)>>,
+    /// The damage that this node is being repaired for.
+    pub(crate) repair: Mutex<Option<String>>,
+    /// See [`crate::membership::promotion`].
+    awaits_vote: AtomicBool,
+    /// Why this node last turned away a node that asked to join, and when.
+    refused_join: Mutex<Option<(String, Instant)>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
@@ -40,6 +47,20 @@ impl Health {
     pub(crate) fn set_stale(&self, why: String) {
         self.is_stale.store(true, Ordering::Relaxed);
         self.set_condition(STALE_DATA, Some(why));
+    }
+
+    /// Returns whether this node's directory says that it is meant to become a voter.
+    pub(crate) fn awaits_vote(&self) -> bool {
+        self.awaits_vote.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_awaits_vote(&self, awaits_vote: bool) {
+        self.awaits_vote.store(awaits_vote, Ordering::Relaxed);
+    }
+
+    /// Records why a node could not join, or with `None` that one has joined.
+    pub(crate) fn set_refused_join(&self, why: Option<String>) {
+        *self.refused_join.lock() = why.map(|why| (why, Instant::now()));
     }
 
     pub(crate) fn is_drained(&self) -> bool {
@@ -70,7 +91,13 @@ impl Health {
     /// Returns this node's current faults, as descriptions by name. See
     /// [`crate::Member::conditions`].
     pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
-        self.conditions.lock().clone()
+        let mut all = self.conditions.lock().clone();
+        if let Some((why, at)) = &*self.refused_join.lock()
+            && at.elapsed() < REFUSED_JOIN_TIME
+        {
+            all.insert(JOIN_REFUSED.to_owned(), why.clone());
+        }
+        all
     }
 
     /// Records a fault of this node under a name, for alarms to report. `None` clears it.

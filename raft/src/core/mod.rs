@@ -12,6 +12,7 @@ pub(crate) mod in_flight;
 pub(crate) mod leadership;
 pub(crate) mod links;
 pub(crate) mod log_archive;
+mod mode;
 pub mod options;
 pub(crate) mod order_archive;
 pub(crate) mod outage;
@@ -113,6 +114,14 @@ impl Core {
     /// The members as of the newest entry in this node's log.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
+    }
+
+    /// Returns whether this node is a voter by the committed membership. During a joint change, it must
+    /// be among both the old and the new voters.
+    pub(crate) fn has_vote(&self) -> bool {
+        let metrics = self.leadership.metrics().borrow_watched();
+        let halves = metrics.committed_membership_config.membership().get_joint_config();
+        !halves.is_empty() && halves.iter().all(|half| half.contains(&self.id()))
     }
 
     /// Returns the members as of the newest entry in this node's log, and its own place among them.
@@ -221,12 +230,6 @@ impl Core {
         let (now, period_ns) = (Instant::now(), period.as_nanos().max(1));
         let passed = Duration::from_nanos_u128((now - self.started).as_nanos() % period_ns);
         tokio::time::sleep_until(now + period - passed).await;
-    }
-
-    /// Returns whether this node is a new leader that must wait for the application's check.
-    pub(crate) fn awaits_clearance(&self) -> bool {
-        self.leadership.leading_term().is_some_and(|term| self.clearance.is_awaited(term))
-            && self.read(|rows| self.application.checks_new_leaders(rows)).unwrap_or(false)
     }
 
     /// Closes the shop on this node if the rows say that they are out of date.

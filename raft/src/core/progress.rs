@@ -1,8 +1,5 @@
-//! Readiness: a node is ready if it reaches a leader that commits, and has caught up since it started
-//! or was cut off. [`crate::monitor::progress`] keeps this up to date.
-//!
-//! Lag alone is no reason to be unready: under load every node lags, and all would leave the load
-//! balancer together. A stall is a reason.
+//! Progress: whether this node reaches a leader that commits, and has caught up since it started or
+//! was cut off. [`crate::monitor::progress`] keeps this up to date, and `mode.rs` derives modes from it.
 
 use std::time::Duration;
 
@@ -11,10 +8,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::Core;
-use crate::interface::vitals::{LinkState, Vitals};
-
-/// A node that is this many committed entries behind is not ready.
-const READY_LAG_MAX: u64 = 10_000;
+use crate::interface::vitals::LinkState;
 
 /// How long an index has stood still while there was more to do.
 ///
@@ -77,32 +71,14 @@ impl Core {
         stall >= self.options.admission_deadline.max(self.options.patience())
     }
 
-    /// Returns why this node cannot serve purchases and reads now; `None` if it can.
-    pub(crate) fn why_unready(&self) -> Option<String> {
-        let behind = self.indexes().committed.saturating_sub(self.applied.get());
-        if let Some(why) = self.why_leaderless() {
-            Some(why.to_owned())
-        } else if behind > READY_LAG_MAX {
-            Some(format!("{behind} decided entries are not applied yet"))
-        } else {
-            (!self.has_caught_up()).then(|| "it has not caught up with the leader yet".to_owned())
-        }
-    }
-
-    /// Checks whether this node has caught up, reaches a leader that commits, and has not just
-    /// stepped down over a fault. Unlike readiness, this ignores apply lag.
-    pub(crate) fn can_sell(&self) -> bool {
-        self.why_leaderless().is_none() && self.has_caught_up()
-    }
-
     /// Checks whether this node is in sync with the leader, or leads as the only voter.
-    fn has_caught_up(&self) -> bool {
+    pub(super) fn has_caught_up(&self) -> bool {
         self.is_in_sync() || self.leadership.leads_alone()
     }
 
     /// Returns why this node cannot reach a leader that commits, or `None` if it can. Having just
     /// stepped down over a fault also counts as a reason, because that fault may persist.
-    fn why_leaderless(&self) -> Option<&'static str> {
+    pub(super) fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {
             // Its fault may stay hidden while it is a follower, until the next large message.
@@ -132,21 +108,6 @@ impl Core {
         } else {
             let is_lossy = states.contains(&LinkState::DropsLargePackets);
             is_lossy.then_some("large packets are lost between it and the leader")
-        }
-    }
-
-    /// Builds the health report that this node sends with its pings: readiness, log indexes and
-    /// link states.
-    pub(crate) fn vitals(&self) -> Vitals {
-        let Indexes { last, committed } = self.indexes();
-        Vitals {
-            is_ready: self.why_unready().is_none(),
-            may_lead: self.may_lead(),
-            is_stalled: self.is_stuck(self.commit_stall()),
-            last,
-            committed,
-            applied: self.applied.get(),
-            links: self.links.own(),
         }
     }
 

@@ -84,6 +84,17 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
+    /// Returns whether the rows put the node into [`crate::Mode::OnHold`].
+    fn is_on_hold(&self, _rows: &ReadView) -> bool {
+        false
+    }
+
+    /// Returns whether an operator has removed a node that is being repaired. It had the member id
+    /// `old_id` before its repair. Unlike the other hooks, this may read many rows.
+    fn is_removed_by_operator(&self, _rows: &ReadView, _name: &str, _old_id: u64) -> bool {
+        false
+    }
+
     /// Returns whether a new leader must wait for [`crate::Node::clear_leader`] before it runs timers.
     /// It waits a few seconds at most.
     fn checks_new_leaders(&self, _rows: &ReadView) -> bool {

@@ -2,6 +2,7 @@
 
 pub(crate) mod application;
 pub(crate) mod fatal;
+pub(crate) mod mode;
 pub(crate) mod plan;
 pub(crate) mod result;
 pub mod status;

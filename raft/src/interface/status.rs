@@ -58,6 +58,10 @@ pub const DATA_DAMAGED: &str = "data_damaged";
 pub const DATA_CONFLICT: &str = "data_conflict";
 /// The condition of a lone voter that is closed, because a backup or its log archive is ahead of its log.
 pub const STALE_DATA: &str = "stale_data";
+/// The condition of a member that has just turned away a node that asked to join.
+pub const JOIN_REFUSED: &str = "join_refused";
+/// The condition of a learner that is meant to become a voter, while something prevents that.
+pub const PROMOTION_BLOCKED: &str = "promotion_blocked";
 /// The condition of a node that has skipped a command whose rule failed.
 pub const COMMAND_SKIPPED: &str = "command_skipped";
 

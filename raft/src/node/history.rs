@@ -86,9 +86,10 @@ impl Node {
         self.core.clearance.clear(term);
     }
 
-    /// Returns whether this node is a new leader that the application has not cleared yet.
-    pub fn awaits_clearance(&self) -> bool {
-        self.core.awaits_clearance()
+    /// Records whether the application is still waiting for the bucket's first answer: see
+    /// [`crate::Mode::Unconfirmed`].
+    pub fn set_unconfirmed(&self, is_unconfirmed: bool) {
+        self.core.clearance.set_unconfirmed(is_unconfirmed);
     }
 
     /// Closes the shop on this node until it stops, because a later state of it exists.

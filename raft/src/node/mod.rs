@@ -18,7 +18,7 @@ mod watchdog;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use firstcome_domain::order_archive::{Contents, FileId};
@@ -59,10 +59,11 @@ use crate::format::stored;
 use crate::integrity::{leave, positions, repair, scrub, stale, watch};
 use crate::interface::application::Application;
 use crate::interface::fatal::{DamageKind, FatalErrorSlot, exit};
+use crate::interface::mode::{Activity, Mode};
 use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
-use crate::membership::{admin, autopilot, bootstrap, clone_check, feature_level};
+use crate::membership::{admin, autopilot, bootstrap, clone_check, feature_level, promotion};
 use crate::monitor::{hash_check, pings, progress, report, standing};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
@@ -247,11 +248,10 @@ impl Node {
             Some(record) if record.kind == DamageKind::Stale => {
                 core.health.set_stale(record.reason);
             }
-            Some(record) => {
-                *core.health.repair.lock() = Some((record.reason, !record.roster.is_learner()));
-            }
+            Some(record) => *core.health.repair.lock() = Some(record.reason),
             None => stale::check(&core).await?,
         }
+        core.health.set_awaits_vote(promotion::is_intended(&core.options));
         core.follow_stale_data();
         core.leadership.set_suspended(listener.is_some() && bootstrap::is_initialized(&core.log));
         let mut tasks = vec![
@@ -281,9 +281,11 @@ impl Node {
             tokio::spawn(positions::report(Arc::clone(&core))),
             tokio::spawn(positions::keep_saved(Arc::clone(&core))),
             tokio::spawn(scrub::run(Arc::clone(&core))),
+            tokio::spawn(stale::keep_checking(Arc::clone(&core))),
         ];
-        if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
-            tasks.push(tokio::spawn(autopilot::become_voter(Arc::clone(&core))));
+        let joins_as_voter = core.options.join.as_ref().is_some_and(|join| !join.as_learner);
+        if joins_as_voter || core.health.awaits_vote() {
+            tasks.push(tokio::spawn(promotion::become_voter(Arc::clone(&core))));
         }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
@@ -293,7 +295,7 @@ impl Node {
         // These go on when the node has withdrawn from its cluster.
         tasks.push(tokio::spawn(read_index::run(Arc::clone(&core), rounds)));
         tasks.push(tokio::spawn(watch::run(Arc::clone(&core))));
-        if !core.options.archive.dir.is_empty() && !core.health.is_stale() {
+        if !core.options.archive.dir.is_empty() && !core.is_in(Mode::Stale) {
             tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
@@ -498,27 +500,28 @@ impl Node {
         Ok((revision, hash_check::of_all_members(&self.core, revision.get()).await))
     }
 
-    /// What keeps this node from being ready; empty when it is.
-    pub fn not_ready(&self) -> Vec<String> {
-        let core = &self.core;
-        let mut reasons = Vec::new();
-        if core.admission.is_draining() || core.health.is_drained() {
-            reasons.push("draining".to_owned());
-        }
-        if self.has_withdrawn() {
-            reasons.push("its files are damaged or gone".to_owned());
-        }
-        reasons.extend(core.why_unready());
-        if core.leadership.leader().is_some() && core.awaits_first_level.load(Ordering::Acquire) {
-            reasons.push("a new cluster starts once all its nodes answer".to_owned());
-        }
-        reasons
+    /// Returns whether none of this node's modes forbids an activity.
+    pub fn may(&self, activity: Activity) -> bool {
+        self.core.may(activity)
     }
 
-    /// Returns whether this node reaches a leader that commits, has caught up since it started or
-    /// was cut off, and has not just stepped down over a fault. Lag under load does not count.
-    pub fn can_sell(&self) -> bool {
-        self.core.can_sell()
+    /// Returns whether this node is in a mode. To learn whether it may act, use [`Self::may`].
+    pub fn is_in(&self, mode: Mode) -> bool {
+        self.core.is_in(mode)
+    }
+
+    /// Returns whether this node should send mail, deliver webhooks and move money now: it leads, and
+    /// its modes allow that.
+    pub fn runs_effects(&self) -> bool {
+        self.is_leader() && self.may(Activity::RunEffects)
+    }
+
+    /// Describes the modes that keep this node from taking traffic; empty when it is ready.
+    pub fn not_ready(&self) -> Vec<String> {
+        let modes = self.core.obstacles(Activity::TakeTraffic);
+        let mut reasons: Vec<String> = modes.map(|mode| self.core.describe(mode)).collect();
+        reasons.dedup();
+        reasons
     }
 
     /// Returns whether other members may be serving clients: one reports that it is ready, or the
@@ -584,11 +587,6 @@ impl Node {
         self.core.health.set_drained(true);
     }
 
-    /// Checks whether this node is drained, which means that clients should use other nodes.
-    pub fn is_drained(&self) -> bool {
-        self.core.health.is_drained()
-    }
-
     /// Applies `change` to the application's part of this node's status report.
     pub fn update_status(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
@@ -598,12 +596,6 @@ impl Node {
     /// in [`crate::Member::conditions`].
     pub fn set_condition(&self, name: &str, description: Option<String>) {
         self.core.health.set_condition(name, description);
-    }
-
-    /// Returns whether this node is, or may still turn out to be, the copy of a member that runs
-    /// elsewhere.
-    pub fn may_be_clone(&self) -> bool {
-        self.core.leadership.is_suspended()
     }
 
     /// Hands leadership to `to` (default: the most advanced voter) and waits for it.
@@ -683,7 +675,9 @@ impl Node {
         if !core.options.archive.dir.is_empty() {
             log_archive::flush(core).await;
         }
-        positions::save(core).await;
+        if let Err(error) = positions::save(core).await {
+            tracing::warn!(%error, "cannot save what this node knows of the other members");
+        }
         let (state, log) = (core.state.clone(), core.log.clone());
         let closed = files::spawn_blocking(move || {
             let closed = state.close();

@@ -195,8 +195,13 @@ async fn bootstrap_reply(
             }
             tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
             match admin::send_to_leader(core, AdminRequest::Join(address.clone())).await {
-                Ok(_) => BootstrapReply::Adopted,
+                Ok(_) => {
+                    core.health.set_refused_join(None);
+                    BootstrapReply::Adopted
+                }
                 Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
+                    let refusal = format!("{} asks to join, and is refused: {why}", address.name);
+                    core.health.set_refused_join(Some(refusal));
                     BootstrapReply::Refused(why)
                 }
                 Err(_) => BootstrapReply::Later,

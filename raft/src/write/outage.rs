@@ -14,6 +14,7 @@ use firstcome_domain::Millis;
 use crate::core::Core;
 use crate::core::files;
 use crate::core::outage::OUTAGE_MIN;
+use crate::interface::mode::Mode;
 use crate::write::propose;
 
 /// How often a node checks whether there is a quorum.
@@ -45,7 +46,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             if outage.is_over_for_follower() {
                 outage.record_quorum(ago);
             }
-        } else if core.health.is_stale() {
+        } else if core.is_in(Mode::Stale) {
             outage.record_quorum(Duration::ZERO);
         } else if core.leadership.has_quorum() && core.clock.is_fit() {
             let now = core.clock.now();
@@ -60,7 +61,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             // Every command runs timers. If the whole shop was down, its data may be out of date.
             let was_shop_down = outage.time_without_quorum() > core.started.elapsed();
             let is_reported = match command {
-                Some(_) if was_shop_down && core.awaits_clearance() => false,
+                Some(_) if was_shop_down && core.is_in(Mode::Comparing) => false,
                 Some(command) => propose::propose_first(&core, &command).await,
                 None => true,
             };

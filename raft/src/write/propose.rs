@@ -22,6 +22,7 @@ use crate::format::type_config::{WriteError, WriteResult};
 use crate::format::types::Proposal;
 use crate::injection::seeded;
 use crate::interface::application::EarlyAnswer;
+use crate::interface::mode::{Activity, Mode};
 use crate::interface::result::{Failure, FailureReason, Reply, not_executed, outcome_unknown};
 use crate::network::protocol::{PeerError, Request, Response};
 use crate::network::rpc::CallError;
@@ -45,8 +46,13 @@ const EARLY_AGE_MAX: Duration = Duration::from_millis(200);
 /// local state instead where no log entry is needed. Refuses while the node is stopping or
 /// overloaded, or if the command adds rows while most disks are almost full.
 pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply, Failure> {
-    if core.admission.is_draining() {
-        return Err(not_executed(FailureReason::Draining));
+    match core.obstacles(Activity::Write).next() {
+        Some(Mode::Stopping) => return Err(not_executed(FailureReason::Draining)),
+        Some(Mode::Stale) if !core.application.is_for_repair(command) => {
+            return Ok(early_reply(Outcome::Refused(Refusal::ShopClosed), &core.state.applied()));
+        }
+        // A dispute is checked further down, where the node's own commands pass too.
+        _ => {}
     }
     let Some(_permit) = core.admission.enter() else {
         core.counters.overloaded.inc();
@@ -56,9 +62,6 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         && core.read(|rows| core.application.adds_rows(command, rows))?
     {
         return Err(not_executed(FailureReason::DiskLow));
-    }
-    if core.health.is_stale() && !core.application.is_for_repair(command) {
-        return Ok(early_reply(Outcome::Refused(Refusal::ShopClosed), &core.state.applied()));
     }
     if let Some(reply) = unavailable(core, command).await? {
         return Ok(reply);
@@ -104,7 +107,7 @@ pub(crate) async fn only_early(
     is_wanted: Wanted,
 ) -> Option<Reply> {
     let guard = command.receipt.map(|key| core.in_flight.enter(key.scope));
-    if core.admission.is_draining() || guard.as_ref().is_some_and(InFlightGuard::is_repeat) {
+    if core.is_in(Mode::Stopping) || guard.as_ref().is_some_and(InFlightGuard::is_repeat) {
         return None;
     }
     early(core, command, is_wanted).await
@@ -117,7 +120,7 @@ pub(crate) async fn propose_with_retries(
     core: &Arc<Core>,
     command: &Command,
 ) -> Result<Decided, Failure> {
-    if core.health.is_disputed() && !core.application.is_for_repair(command) {
+    if core.is_in(Mode::Disputed) && !core.application.is_for_repair(command) {
         return Err(not_executed(FailureReason::HashMismatch));
     }
     let keyed = command::is_keyed(command);
@@ -232,7 +235,7 @@ pub(crate) async fn accept_forwarded(
     command: Bytes,
     answer: impl FnOnce(Result<Decided, PeerError>) + Send + 'static,
 ) {
-    if core.admission.is_draining() {
+    if core.is_in(Mode::Stopping) {
         return answer(Err(PeerError::NotLeader));
     }
     if !command::has_known_header(&command) {

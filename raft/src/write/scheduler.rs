@@ -7,6 +7,7 @@ use firstcome_domain::{Command, Millis};
 use firstcome_storage::query::ReadView;
 
 use crate::core::{Core, IDLE_PAUSE};
+use crate::interface::mode::Activity;
 use crate::interface::result::FailureReason;
 use crate::write::propose;
 
@@ -39,8 +40,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.clock.set_ahead(ahead_ms);
         }
         core.follow_stale_data();
-        let is_stopped = core.admission.is_draining() || core.health.is_stale();
-        if !core.leadership.is_leader() || is_stopped || core.awaits_clearance() {
+        if !core.leadership.is_leader() || !core.may(Activity::RunTimers) {
             continue;
         }
         let now = core.clock.now();

@@ -11,7 +11,8 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::{op, rfc3339};
 use firstcome_domain::command::{ClusterChange, ClusterRequest, EffectsRelease};
 use firstcome_domain::{Action, Feature, Role, SaleId};
-use firstcome_raft::Reply;
+use firstcome_raft::{Mode, Reply};
+use firstcome_services::backup::BucketGate;
 use firstcome_services::reopening::{Choices, Findings, Prepared, ReopenError, Reopening};
 
 use super::{CHANGE, rejected};
@@ -65,7 +66,7 @@ fn reopening(call: &Call) -> Reopening<'_> {
 
 /// Inspects the shop, or returns `None` if it is open. Fails if its data is out of date.
 async fn inspect(call: &Call, patience: Duration) -> Result<Option<Findings>, Problem> {
-    if call.app.node.is_stale() {
+    if call.app.node.is_in(Mode::Stale) {
         let why = "the shop is closed because its data is out of date, so it must be restored or \
                    recovered first: see `firstcome manual runbook/stale-data`";
         return Err(rejected(why.to_owned()));
@@ -179,7 +180,7 @@ async fn release_refunds(call: Call) -> Result<ApiResponse, Problem> {
     let release = Action::ClusterChange(ClusterChange { request: ClusterRequest::ReleaseRefunds });
     let reply = call.propose(release).await?;
     if !reply.replayed {
-        call.app.options.backups.gate().release_refunds(&call.app.node);
+        BucketGate::release_refunds(&call.app.node);
     }
     call.wrote(&(), &reply)
 }

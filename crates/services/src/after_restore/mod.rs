@@ -11,7 +11,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
-use firstcome_domain::restore::{self, RestorePoint, RestorePurpose, Restored, StaleData};
+use firstcome_domain::restore::{RestorePoint, RestorePurpose, Restored, StaleData};
 use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
 use firstcome_domain::shop_name::{ChangeKind, ShopNames};
@@ -205,17 +205,6 @@ impl AfterRestore {
         }
         commands
     }
-}
-
-/// Returns whether this node should send mail, deliver webhooks and move money now: it is the
-/// leader, it is not still comparing itself with the bucket, and the shop is not closed.
-pub(crate) fn runs_effects(node: &Node) -> bool {
-    node.is_leader() && !node.awaits_clearance() && !is_on_hold(node)
-}
-
-/// Returns whether the shop is closed, because it was restored or its data is out of date.
-pub(crate) fn is_on_hold(node: &Node) -> bool {
-    node.is_stale() || node.read(|rows| restore::is_on_hold(rows)).unwrap_or(true)
 }
 
 /// Whether the shop was restored, and no operator has opened it yet. Also true if the state cannot

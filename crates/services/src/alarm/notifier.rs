@@ -10,7 +10,7 @@ use std::time::Duration;
 use firstcome_domain::alarm::{AlarmMails, AlarmText};
 use firstcome_domain::command::AlarmReport;
 use firstcome_domain::{Action, Command, Feature, Millis, Outcome, View as _};
-use firstcome_raft::{ClusterStatus, Node};
+use firstcome_raft::{ClusterStatus, Mode, Node};
 
 use super::{Raised, find};
 use crate::after_restore::may_mail_alarms;
@@ -45,7 +45,7 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
         let can_mail = node.level().has(Feature::AlarmMail)
             && mailer.has_transport()
             && may_mail_alarms(&node)
-            && !node.is_stale()
+            && !node.is_in(Mode::Stale)
             && node.read(has_admin).unwrap_or(false);
         if !can_mail || !node.is_leader() {
             history = History::default();

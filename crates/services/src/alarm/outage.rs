@@ -11,7 +11,7 @@ use std::time::Duration;
 use firstcome_domain::Millis;
 use firstcome_domain::alarm::row::REPEAT_AFTER_MS;
 use firstcome_raft::status::CLONED;
-use firstcome_raft::{ClusterStatus, Node};
+use firstcome_raft::{ClusterStatus, Mode, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use tokio::time::{Instant, sleep};
 
@@ -64,7 +64,8 @@ impl OutageMail {
             }
             // A time far in the future came from a wrong clock, and must not silence this node.
             let is_recent = |at: Millis| (now.get() - at.get()).abs() < REPEAT_AFTER_MS;
-            let patience = if self.node.has_withdrawn() { WITHDRAWAL_TIME } else { RESTART_TIME };
+            let patience =
+                if self.node.is_in(Mode::Withdrawn) { WITHDRAWAL_TIME } else { RESTART_TIME };
             if (had_leader_at.elapsed() < patience && !self.is_outbox_stopped(&cluster))
                 || mailed_at.is_some_and(is_recent)
                 || !may_mail_alarms(&self.node)
@@ -85,7 +86,7 @@ impl OutageMail {
         cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
             let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);
             own.conditions.contains_key(CLONED)
-                || ((is_disputed || self.node.is_stale()) && self.node.is_leader())
+                || ((is_disputed || self.node.is_in(Mode::Stale)) && self.node.is_leader())
         })
     }
 

@@ -6,12 +6,10 @@ use std::time::Duration;
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::restore::Restored;
 use firstcome_domain::{Feature, Revision, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Mode, Node};
 use firstcome_storage::query::ReadView;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
-
-use crate::after_restore::runs_effects;
 
 /// A round that takes longer than this ends all waiting, until a later one is quicker.
 pub(super) const ROUND_TIME: Duration = Duration::from_secs(3);
@@ -47,8 +45,6 @@ struct State {
     covered: Option<(Revision, Instant)>,
     /// Whether nothing waits, because the bucket is slow or fails.
     is_given_up: bool,
-    /// Whether the bucket has answered since the whole shop started, or staff have released refunds.
-    has_answered: bool,
 }
 
 impl BucketGate {
@@ -73,31 +69,31 @@ impl BucketGate {
         let must_wait = !is_open(&states.borrow()) && self.applies(node);
         if must_wait {
             self.wanted.notify_one();
-            let opened = states.wait_for(|state| is_open(state) || !runs_effects(node));
+            let opened = states.wait_for(|state| is_open(state) || !node.runs_effects());
             drop(timeout(WAIT_MAX, opened).await);
         }
-        runs_effects(node)
+        node.runs_effects()
     }
 
-    /// Returns whether refunds that no person asked for must wait. The shop may be one that was given
-    /// up for lost, and then an order that has expired here may have been shipped elsewhere.
-    pub(crate) fn holds_refunds(&self, node: &Node) -> bool {
-        let has_answered = self.state.borrow().has_answered;
-        !has_answered && self.applies(node)
+    /// Makes the refunds that no person asked for wait until the bucket has answered. The shop may be
+    /// one that was given up for lost, and then an order that has expired here may have been shipped
+    /// elsewhere. Call this before the payment worker starts.
+    pub(crate) fn hold_refunds(&self, node: &Node) {
+        node.set_unconfirmed(self.is_enabled);
     }
 
     /// Lets all refunds go out, here and then on the peers, until the whole shop is stopped.
-    pub fn release_refunds(&self, node: &Node) {
-        self.state.send_modify(|state| state.has_answered = true);
+    pub fn release_refunds(node: &Node) {
+        node.set_unconfirmed(false);
         node.describe_setting(SHARED_NOTE, Some("yes".to_owned()));
     }
 
     /// Stops holding refunds if a peer has stopped. This carries the fact across rolling restarts.
-    pub(super) async fn learn_from_peers(&self, node: &Node) {
-        if self.holds_refunds(node)
+    pub(super) async fn learn_from_peers(node: &Node) {
+        if node.is_in(Mode::Unconfirmed)
             && node.poll_settings().await.values().any(|it| it.contains_key(SHARED_NOTE))
         {
-            self.release_refunds(node);
+            Self::release_refunds(node);
         }
     }
 

@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use firstcome_raft::{ArchiveOptions, Node};
+use firstcome_raft::{ArchiveOptions, Mode, Node};
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
@@ -50,7 +50,6 @@ use self::schedule::{Progress, Schedule};
 pub(crate) use self::shared::SharedBucket;
 pub use self::shop_files::{Claim, Contents, ListedBackup, ShopFiles};
 use self::store::Store;
-use crate::after_restore::is_on_hold;
 use crate::outbound::check::TestFailure;
 
 /// How often a node checks whether the shop has closed or reopened.
@@ -156,10 +155,12 @@ impl Backups {
         let connected = async {
             let mut buckets = self.connected.subscribe();
             loop {
-                let is_closed = is_on_hold(node);
-                let bucket = buckets.borrow_and_update().clone().filter(|_| !is_closed);
+                let is_closed = || node.is_in(Mode::OnHold) || node.is_in(Mode::Stale);
+                let was_closed = is_closed();
+                let connected = buckets.borrow_and_update().clone();
+                let bucket = if was_closed { None } else { connected };
                 let closed_or_reopened = async {
-                    while is_on_hold(node) == is_closed {
+                    while is_closed() == was_closed {
                         sleep(HOLD_PERIOD).await;
                     }
                 };

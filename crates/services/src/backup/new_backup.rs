@@ -2,7 +2,7 @@
 
 use std::{io, iter};
 
-use firstcome_raft::Node;
+use firstcome_raft::{Activity, Node};
 
 use super::Chunks;
 use super::name::BackupId;
@@ -23,7 +23,7 @@ impl NewBackup {
         let next = move || backup.next_part().map_err(io::Error::other).transpose();
         // A node that is cut off may lack what the others have sold since. Its backup is named after its
         // last entry, so that nobody takes it for the newest.
-        let time = if node.can_sell() { node.log_time() } else { node.applied().now };
+        let time = if node.may(Activity::Serve) { node.log_time() } else { node.applied().now };
         let id = BackupId { incarnation: node.incarnation(), time };
         Ok(Self { id, revision, chunks: Box::new(iter::from_fn(next)) })
     }

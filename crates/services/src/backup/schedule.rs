@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{Millis, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Activity, Mode, Node};
 use firstcome_storage::Error;
 use parking_lot::Mutex;
 use tokio::time::timeout;
@@ -14,7 +14,6 @@ use super::name::{BackupId, newest_age};
 use super::retention::{self, Policy};
 use super::store::Store;
 use super::{BackupOptions, millis};
-use crate::after_restore::is_on_hold;
 
 /// The pause between two checks for a due backup.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -69,13 +68,15 @@ impl Schedule<'_> {
         loop {
             report(&progress);
             // Without a leader nothing changes, and saving the same state again would make it look new.
-            let is_saved = !node.can_sell() && saved_time == Some(node.applied().now);
+            let is_saved = !node.may(Activity::Serve) && saved_time == Some(node.applied().now);
             // A node that has lost its files may hold the last copy, and after a gap in the log archive
             // no earlier backup leads to the present. Neither waits for its turn.
             let gaps = node.archive_gaps();
             let is_wanted = wanted_revision.lock().is_some();
-            let is_due =
-                self.is_due(&progress) || node.has_withdrawn() || gaps > saved_gaps || is_wanted;
+            let is_due = self.is_due(&progress)
+                || node.is_in(Mode::Withdrawn)
+                || gaps > saved_gaps
+                || is_wanted;
             // A failed backup is not retried at once, because each attempt reads the whole state.
             let pause = options.every / 10;
             let pause = if is_wanted { pause.min(WANTED_RETRY_TIME) } else { pause };
@@ -108,7 +109,10 @@ impl Schedule<'_> {
                 }
             }
             // The leader makes no backups, but those from its time as a follower must expire too.
-            if !options.retention.is_zero() && Instant::now() >= prune_at && node.can_sell() {
+            if !options.retention.is_zero()
+                && Instant::now() >= prune_at
+                && node.may(Activity::Serve)
+            {
                 self.prune(None).await;
                 prune_at = Instant::now() + options.every;
             }
@@ -171,8 +175,7 @@ impl Schedule<'_> {
             node.is_leader() && node.cluster(true).await.is_ok_and(|it| it.members.len() > 1);
         let has_rows = || matches!(node.read(|rows| rows.get::<Keyring>(())), Ok(Some(_)));
         (is_wanted || !leads_others)
-            && !node.may_be_clone()
-            && !node.is_stale()
+            && node.may(Activity::BackUp)
             && (node.leader_name().is_none() || node.linearize().await.is_ok())
             && has_rows()
     }
@@ -188,12 +191,13 @@ impl Schedule<'_> {
     /// order archive, or the shop is on hold after a restore. Returns `None` if deleting is
     /// allowed.
     fn why_all_are_kept(&self) -> Option<&'static str> {
-        if self.node.may_be_clone() {
-            Some("this node is a copy")
+        if !self.node.may(Activity::DeleteBackups) {
+            let is_clone = self.node.is_in(Mode::Cloned);
+            Some(if is_clone { "this node is a copy" } else { "the shop is not open yet" })
         } else if !self.node.has_order_archive() {
             Some("new ones lack archived orders")
         } else {
-            is_on_hold(self.node).then_some("the shop is not open yet")
+            None
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{Feature, Millis, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Activity, Node};
 use firstcome_secrets::keys::{Keys, LoadedKeyring};
 use firstcome_storage::Error;
 use parking_lot::Mutex;
@@ -102,7 +102,9 @@ impl SharedBucket {
         }
         let survey = Survey::take(self.files(node), node, &self.ring()?.own.fairness).await?;
         // A node without a leader cannot compare revisions, but it may hold the last copy.
-        if survey.is_superseded() || (node.can_sell() && survey.compare(node).await?.is_some()) {
+        if survey.is_superseded()
+            || (node.may(Activity::Serve) && survey.compare(node).await?.is_some())
+        {
             return Err(io::Error::other("the bucket has a later state of the shop"));
         }
         Ok(())

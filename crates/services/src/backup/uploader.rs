@@ -11,11 +11,11 @@ use std::time::Duration;
 use firstcome_domain::command::StaleDataReport;
 use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::{Action, Command, Revision, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Mode, Node};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::gate::ROUND_TIME;
+use super::gate::{BucketGate, ROUND_TIME};
 use super::later::Look;
 use super::shared::SharedBucket;
 use super::shop_files::Claim;
@@ -52,7 +52,7 @@ impl Backups {
     pub(super) async fn keep_history(&self, node: &Node) {
         let learn = async {
             loop {
-                self.gate.learn_from_peers(node).await;
+                BucketGate::learn_from_peers(node).await;
                 if self.found_lost_at.lock().take_if(|at| at.elapsed() > LOST_ALARM_TIME).is_some()
                 {
                     node.set_condition(ORDERS_LOST, None);
@@ -72,7 +72,8 @@ impl Backups {
     /// Runs the rounds of this node's present leadership, if it has any, until the leadership ends or
     /// the connection changes.
     async fn lead_once(&self, node: &Node) {
-        let duty = || node.leading_term().filter(|_| self.gate.applies(node) && !node.is_stale());
+        let duty =
+            || node.leading_term().filter(|_| self.gate.applies(node) && !node.is_in(Mode::Stale));
         let Some(term) = duty() else {
             if let Some(term) = node.leading_term().filter(|_| self.is_bucket_configured()) {
                 node.clear_leader(term);
@@ -124,7 +125,7 @@ impl Backups {
 
     /// Tries for up to `time` to upload what the bucket lacks, and logs a failure.
     async fn upload_rest(&self, node: &Node, bucket: &SharedBucket, time: Duration) {
-        if !self.options.upload_log || node.is_stale() {
+        if !self.options.upload_log || node.is_in(Mode::Stale) {
             return;
         }
         let upload = async {
@@ -362,7 +363,7 @@ impl Uploader<'_> {
     fn begin(&self, survey: &Survey) -> Position {
         let Self { backups, node, term, .. } = *self;
         backups.has_compared.store(true, Ordering::Relaxed);
-        backups.gate.release_refunds(node);
+        BucketGate::release_refunds(node);
         node.clear_leader(term);
         let uploaded = survey.end().unwrap_or_else(|| node.applied().revision.get());
         if !survey.is_restorable() {

@@ -18,7 +18,7 @@ const HELD_MAX: usize = 32;
 /// Returns the alarm text if the mail server refuses the shop's mail, or has been failing for a
 /// while. Returns `None` otherwise, and while the shop is on hold after a restore.
 pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
-    if is_on_hold(rows) {
+    if is_restored(rows) {
         return None;
     }
     let mut held = Priority::ALL.into_iter().flat_map(|priority| held_mails(rows, priority));
@@ -37,7 +37,7 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
 /// Returns an alarm text if urgent mail has waited too long. A mail that the server deferred
 /// because of its recipient counts from its next attempt, so a mistyped address raises no alarm.
 pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
-    if is_on_hold(rows) {
+    if is_restored(rows) {
         return None;
     }
     let first = rows.due_mails(Priority::Urgent, false, now, 1).pop();
@@ -50,7 +50,7 @@ pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
 
 /// Returns whether the shop is on hold after a restore. Mail then waits on purpose, and its
 /// recorded failures happened on the old hosts.
-fn is_on_hold(rows: &ReadView) -> bool {
+fn is_restored(rows: &ReadView) -> bool {
     rows.get::<Restored>(()).is_some()
 }
 

@@ -26,7 +26,6 @@ use tokio::time::Instant;
 
 use super::page::page;
 use super::{Attempt, Endpoint, WebhookSender, delivery};
-use crate::after_restore::runs_effects;
 use crate::backup::BucketGate;
 use crate::outbound::breaker::wait_ms;
 
@@ -104,7 +103,7 @@ impl WebhookWorker {
     /// delivery is running or no event waits. The list is empty on a follower, without the keys,
     /// and while a restored shop is on hold.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
-        if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
+        if !self.node.runs_effects() || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();
         }
         let now = self.node.log_time();
@@ -128,7 +127,7 @@ impl WebhookWorker {
         let rows = self.node.read(|rows| {
             Some((rows.get::<Webhook>(id)?.row, rows.get::<WebhookProgress>(id)?.row))
         });
-        runs_effects(&self.node)
+        self.node.runs_effects()
             && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
     }
 

@@ -16,7 +16,7 @@ use firstcome_domain::command::{Attempt, EffectReport};
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Priority, Work};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, EffectId, Feature, Outcome, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Mode, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 use futures_util::StreamExt as _;
@@ -24,7 +24,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
 
 use self::compose::ComposeError;
-use crate::after_restore::{may_mail_alarms, runs_effects};
+use crate::after_restore::may_mail_alarms;
 use crate::backup::BucketGate;
 use crate::mail::{Capacity, Email, MailError, Mailer};
 use crate::mailings::walk_mailings;
@@ -104,7 +104,7 @@ impl MailWorker {
         loop {
             sleep(IDLE_PERIOD).await;
             // The server may count a former leader's connections against the next one's limit.
-            let time = if runs_effects(&self.node) { Mailer::IDLE_TIME } else { Duration::ZERO };
+            let time = if self.node.runs_effects() { Mailer::IDLE_TIME } else { Duration::ZERO };
             self.mailer.close_idle(time).await;
         }
     }
@@ -120,8 +120,9 @@ impl MailWorker {
                 bulk_from = Instant::now() + HANDOVER_TIME;
             }
             // A node with outdated data could not record that a mail was sent.
-            let may_send =
-                self.node.is_leader() && !self.node.is_stale() && may_mail_alarms(&self.node);
+            let may_send = self.node.is_leader()
+                && !self.node.is_in(Mode::Stale)
+                && may_mail_alarms(&self.node);
             if may_send
                 && settling.len() < UNSETTLED_MAX
                 && matches!(self.keyring.follow(), Ok(true))
@@ -190,7 +191,7 @@ impl MailWorker {
         };
         // Alarm mail goes first. While the shop is on hold after a restore, nothing else goes at all.
         let (_, _, all) = queues[0];
-        let others = if runs_effects(&self.node) { &queues } else { &[][..] };
+        let others = if self.node.runs_effects() { &queues } else { &[][..] };
         let (alarms, held_alarms) = ([(Alarm, false, all)], [(Alarm, true, all)]);
         // A probe must get to the other mails, in case the server refuses only those to an admin.
         let queues = match capacity {

@@ -16,7 +16,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::facts::RefundReason;
 use firstcome_domain::payment::{Call, CallKind, Provider, refunds};
 use firstcome_domain::{EffectId, Millis, View as _};
-use firstcome_raft::Node;
+use firstcome_raft::{Activity, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
@@ -27,7 +27,6 @@ pub use self::call::NOT_ATTEMPTED;
 use self::call::ProviderCall;
 use super::external::woocommerce::watch;
 use super::{Providers, incidents};
-use crate::after_restore::runs_effects;
 use crate::backup::BucketGate;
 use crate::outbound::breaker::Attempt;
 
@@ -123,8 +122,8 @@ impl PaymentWorker {
             });
             calls.any(|order| is_next_refund_automatic(rows, &order))
         };
-        let is_held = self.gate.holds_refunds(&self.node)
-            && runs_effects(&self.node)
+        let is_held = !self.node.may(Activity::RefundUnasked)
+            && self.node.runs_effects()
             && self.node.read(has_held).unwrap_or(false);
         let detail = "refunds that nobody asked for wait, because the bucket has not answered since \
                       the shop started";
@@ -136,7 +135,7 @@ impl PaymentWorker {
     /// on a follower, and while a restored shop is on hold.
     fn admit(&self, in_flight: &mut InFlight) -> Vec<ProviderCall<'_>> {
         let mut admitted = Vec::new();
-        if !runs_effects(&self.node) {
+        if !self.node.runs_effects() {
             return admitted;
         }
         let now = self.node.log_time();
@@ -173,7 +172,7 @@ impl PaymentWorker {
         }
         let of_kind = (kind, 0)..=(kind, u8::MAX);
         let running: usize = in_flight.range(of_kind).map(|(_, ids)| ids.len()).sum();
-        let holds_refunds = kind == CallKind::Refund && self.gate.holds_refunds(&self.node);
+        let holds_refunds = kind == CallKind::Refund && !self.node.may(Activity::RefundUnasked);
         let wanted = if holds_refunds { wanted + SHARED_QUEUE_LOOK } else { wanted };
         let key = PaymentCall::queue(queue, kind);
         let first = (key, Millis::new(i64::MIN), EffectId::new(0));

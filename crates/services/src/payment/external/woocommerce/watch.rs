@@ -20,7 +20,6 @@ use futures_util::future::join_all;
 
 use super::WooCommerce;
 use super::order::{ORIGIN, WooOrder};
-use crate::after_restore::runs_effects;
 use crate::payment::external::driver::{attempt_at, note_reach, now_ms, report, state_at};
 use crate::payment::gateway::CallError;
 use crate::payment::limiter::{Limiter, Permit};
@@ -53,7 +52,7 @@ pub(in crate::payment) async fn run(
     let mut cursor = None;
     loop {
         tokio::time::sleep(PERIOD).await;
-        let Some(shop) = shop().filter(|_| runs_effects(node)) else {
+        let Some(shop) = shop().filter(|_| node.runs_effects()) else {
             cursor = None;
             continue;
         };

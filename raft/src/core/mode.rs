@@ -1,0 +1,100 @@
+//! Finds the [modes](crate::interface::mode) that this node is in.
+
+use std::sync::atomic::Ordering;
+
+use super::Core;
+use super::progress::Indexes;
+use crate::interface::mode::{Activity, Mode};
+use crate::interface::vitals::Vitals;
+
+/// A node that is this many committed entries behind is lagging.
+const LAG_MAX: u64 = 10_000;
+
+impl Core {
+    /// Returns whether none of this node's modes forbids an activity.
+    pub(crate) fn may(&self, activity: Activity) -> bool {
+        self.obstacles(activity).next().is_none()
+    }
+
+    /// Returns those of this node's modes that forbid an activity. It tests no other mode, so a
+    /// request pays only for what matters to it.
+    pub(crate) fn obstacles(&self, activity: Activity) -> impl Iterator<Item = Mode> {
+        let forbidding = Mode::ALL.into_iter().filter(move |it| it.forbids().contains(&activity));
+        forbidding.filter(|mode| self.is_in(*mode))
+    }
+
+    /// Returns whether this node is in a mode now.
+    pub(crate) fn is_in(&self, mode: Mode) -> bool {
+        match mode {
+            Mode::Stopping => self.admission.is_draining(),
+            Mode::Drained => self.health.is_drained(),
+            // A write may find the loss up to a second before the node withdraws.
+            Mode::Withdrawn => {
+                self.leadership.has_withdrawn() || self.log.loss_detector().has_found_loss()
+            }
+            Mode::Cloned => self.leadership.is_suspended(),
+            Mode::Leaderless => self.why_leaderless().is_some(),
+            Mode::Lagging => self.unapplied() > LAG_MAX,
+            // Without a leader there is nothing to catch up with.
+            Mode::CatchingUp => !self.has_caught_up() && !self.is_in(Mode::Leaderless),
+            Mode::Forming => {
+                self.awaits_first_level.load(Ordering::Acquire)
+                    && self.leadership.leader().is_some()
+            }
+            Mode::Repairing => self.health.awaits_vote() && !self.has_vote(),
+            Mode::Stale => self.health.is_stale(),
+            Mode::OnHold => self.read(|rows| self.application.is_on_hold(rows)).unwrap_or(true),
+            Mode::Disputed => self.health.is_disputed(),
+            Mode::Comparing => {
+                let term = self.leadership.leading_term();
+                term.is_some_and(|term| self.clearance.is_awaited(term)) && self.has_bucket()
+            }
+            Mode::Unconfirmed => self.clearance.is_unconfirmed() && self.has_bucket(),
+        }
+    }
+
+    /// Describes a mode that this node is in, as `/readyz` lists it.
+    pub(crate) fn describe(&self, mode: Mode) -> String {
+        let text = match mode {
+            Mode::Stopping | Mode::Drained => "draining",
+            Mode::Withdrawn => "its files are damaged or gone",
+            Mode::Cloned => "it may be the copy of another host",
+            Mode::Leaderless => self.why_leaderless().unwrap_or("no leader is known"),
+            Mode::Lagging => &format!("{} decided entries are not applied yet", self.unapplied()),
+            Mode::CatchingUp => "it has not caught up with the leader yet",
+            Mode::Forming => "a new cluster starts once all its nodes answer",
+            Mode::Repairing => "it is repairing itself, and is not a voter again yet",
+            Mode::Stale => "its data is out of date",
+            Mode::OnHold => "the shop is closed",
+            Mode::Disputed => "no state hash has a majority",
+            Mode::Comparing => "it is comparing its data with the bucket",
+            Mode::Unconfirmed => "the bucket has not answered yet",
+        };
+        text.to_owned()
+    }
+
+    /// Builds the health report that this node sends with its pings: readiness, log indexes and
+    /// link states.
+    pub(crate) fn vitals(&self) -> Vitals {
+        let Indexes { last, committed } = self.indexes();
+        Vitals {
+            is_ready: self.may(Activity::CountAsAvailable),
+            may_lead: self.may_lead(),
+            is_stalled: self.is_stuck(self.commit_stall()),
+            last,
+            committed,
+            applied: self.applied.get(),
+            links: self.links.own(),
+        }
+    }
+
+    /// Returns how many committed entries this node has yet to apply.
+    fn unapplied(&self) -> u64 {
+        self.indexes().committed.saturating_sub(self.applied.get())
+    }
+
+    /// Returns whether the application keeps a copy of the history, with which it compares this node.
+    fn has_bucket(&self) -> bool {
+        self.read(|rows| self.application.checks_new_leaders(rows)).unwrap_or(false)
+    }
+}

@@ -1,0 +1,109 @@
+//! The modes of a node, and the table of what each allows.
+//!
+//! Whatever asks whether a node may act asks this table: `/readyz`, event streams, the port for
+//! browsers, the reports behind alarms and `doctor`, timers, workers and backups. So they cannot
+//! disagree. A node can be in several modes at once, such as on hold and leaderless, and may then do only
+//! what all of them allow. A node that is in none may do everything.
+
+/// A state that restricts what a node may do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Mode {
+    /// Its process is shutting down.
+    Stopping,
+    /// An operator has taken it out of service.
+    Drained,
+    /// It has stopped taking part because of its files. It may hold the last copy.
+    Withdrawn,
+    /// It is, or may still turn out to be, the copy of a member that runs elsewhere.
+    Cloned,
+    /// It reaches no leader that commits, or has just given up leadership over a fault.
+    Leaderless,
+    /// It is far behind in applying entries.
+    Lagging,
+    /// It has not caught up since it started or was cut off.
+    CatchingUp,
+    /// It belongs to a new cluster that is still waiting for some of its nodes.
+    Forming,
+    /// It has joined again after a repair, and has yet to get its vote back.
+    Repairing,
+    /// It has found that a later state of the shop exists.
+    Stale,
+    /// Its rows say that they were restored or are out of date, and the shop was not reopened.
+    OnHold,
+    /// The voters' state hashes differ, and none has a majority.
+    Disputed,
+    /// It is a new leader, and the application is still comparing its data with the bucket.
+    Comparing,
+    /// The bucket has not answered since the whole shop started, so another shop may have replaced it.
+    Unconfirmed,
+}
+
+/// Something that a node does only if its modes allow it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Activity {
+    /// Passing `/readyz`, and keeping event streams open.
+    TakeTraffic,
+    /// Counting as available in `doctor`, in alarms, and when members change.
+    CountAsAvailable,
+    /// Serving browsers, and relying on its rows being current.
+    Serve,
+    /// Accepting commands, other than those that repair a cluster.
+    Write,
+    /// Expiring orders and running other timers, while it leads.
+    RunTimers,
+    /// Sending mail and webhooks and moving money, while it leads.
+    RunEffects,
+    /// Making the refunds that no person has asked for, on top of [`Self::RunEffects`].
+    RefundUnasked,
+    /// Saving scheduled backups.
+    BackUp,
+    /// Deleting old backups.
+    DeleteBackups,
+}
+
+impl Mode {
+    /// Every mode, in the order in which `/readyz` names them.
+    pub const ALL: [Self; 14] = [
+        Self::Stopping,
+        Self::Drained,
+        Self::Withdrawn,
+        Self::Cloned,
+        Self::Leaderless,
+        Self::Lagging,
+        Self::CatchingUp,
+        Self::Forming,
+        Self::Repairing,
+        Self::Stale,
+        Self::OnHold,
+        Self::Disputed,
+        Self::Comparing,
+        Self::Unconfirmed,
+    ];
+
+    /// Returns what a node in this mode must not do.
+    pub const fn forbids(self) -> &'static [Activity] {
+        use Activity::{
+            BackUp, CountAsAvailable, DeleteBackups, RefundUnasked, RunEffects, RunTimers, Serve,
+            TakeTraffic, Write,
+        };
+        match self {
+            Self::Stopping => &[TakeTraffic, Write, RunTimers],
+            // A node that is being repaired must count as available, or it could never be promoted.
+            Self::Drained | Self::Forming | Self::Repairing => &[TakeTraffic],
+            // These still back up, because their data may be all that is left.
+            Self::Withdrawn | Self::Leaderless | Self::CatchingUp => {
+                &[TakeTraffic, CountAsAvailable, Serve]
+            }
+            Self::Cloned => &[TakeTraffic, CountAsAvailable, Serve, BackUp, DeleteBackups],
+            // Under load all nodes lag, and browsers would have nowhere to go.
+            Self::Lagging => &[TakeTraffic, CountAsAvailable],
+            // These three take traffic, because admins must reach the shop to open it again.
+            Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],
+            // The rules themselves stop sales and timers, so that all nodes decide the same.
+            Self::OnHold => &[RunEffects, DeleteBackups],
+            Self::Disputed => &[Write],
+            Self::Comparing => &[RunTimers, RunEffects],
+            Self::Unconfirmed => &[RefundUnasked],
+        }
+    }
+}
