@@ -3,6 +3,7 @@
 mod consistency;
 mod key_locks;
 pub(crate) mod options;
+mod readiness;
 pub(crate) mod setup_token;
 
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use http::HeaderValue;
 use parking_lot::Mutex;
 
 use self::key_locks::KeyLocks;
+use self::readiness::StreamSwitch;
 use crate::app::options::ApiOptions;
 use crate::limit::budget::Budgets;
 use crate::limit::rate::Limits;
@@ -40,6 +42,7 @@ pub(crate) struct App {
     pub(crate) limits: Limits,
     pub(crate) passwords: Arc<PasswordPool>,
     pub(crate) streams: Streams,
+    stream_switch: StreamSwitch,
     pub(crate) responses: ResponseCache,
     pub(crate) pictures: PictureCache,
     pub(crate) outcomes: Outcomes,
@@ -72,6 +75,7 @@ impl App {
             limits: Limits::new(&options.limits),
             passwords: Arc::clone(&options.passwords),
             streams: Streams::new(options.max_connections, options.max_connections_ip),
+            stream_switch: StreamSwitch::default(),
             responses: ResponseCache::new(),
             pictures: PictureCache::default(),
             outcomes: Outcomes::default(),

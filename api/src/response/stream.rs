@@ -1,4 +1,4 @@
-//! Server-sent events: responses that go on until the client leaves or the node stops
+//! Server-sent events: responses that go on until the client leaves, or the node stops or cannot serve
 //! (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
 //!
 //! A client that reconnects sends the `id` of its last event as `Last-Event-ID`.
@@ -15,7 +15,7 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_domain::UserId;
-use futures_util::stream;
+use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -201,10 +201,11 @@ pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()
 }
 
-/// Returns a body that streams the parts that `next` yields until it returns `None`. It holds the
-/// slot until then.
+/// Returns a body that streams the parts that `next` yields until it returns `None`, or until `end`
+/// resolves. It holds the slot until then.
 pub(crate) fn body<S, F>(
     place: StreamSlot,
+    end: impl Future<Output = ()> + Send + 'static,
     state: S,
     next: impl FnMut(S) -> F + Send + 'static,
 ) -> Body
@@ -220,7 +221,7 @@ where
             Some((Ok::<_, std::convert::Infallible>(Bytes::from(text)), (place, state)))
         }
     });
-    Body::from_stream(parts)
+    Body::from_stream(parts.take_until(end))
 }
 
 #[cfg(test)]

@@ -184,7 +184,8 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     let place = call.app.streams.enter(Some(caller), call.address)?;
     let (app, route, after) = (Arc::clone(&call.app), call.route, after.unwrap_or(now));
     let follower = Follower { app, route, caller, after, has_begun: false };
-    let body = stream::body(place, follower, |mut follower: Follower| async {
+    let end = call.app.end_of_streams();
+    let body = stream::body(place, end, follower, |mut follower: Follower| async {
         Some((follower.next().await?, follower))
     });
     Ok(ApiResponse::stream(route, stream::MEDIA, body))

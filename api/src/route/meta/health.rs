@@ -38,11 +38,7 @@ async fn live(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn ready(call: Call) -> Result<ApiResponse, Problem> {
-    let (mut failing, options) = (call.app.keyring.not_ready(), &call.app.options);
-    if options.connections.is_full(options.max_connections) {
-        let max = options.max_connections;
-        failing.push(format!("all {max} connections are busy (admission.connections)"));
-    }
+    let failing = call.app.not_ready();
     if failing.is_empty() {
         let warnings = call.app.node.warnings();
         ApiResponse::json(call.route, &HealthBody { status: "ready".into(), warnings })

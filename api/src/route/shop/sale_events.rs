@@ -49,7 +49,8 @@ async fn events(call: Call) -> Result<ApiResponse, Problem> {
     let place = call.app.streams.enter(call.caller, call.address)?;
     let last_id = call.last_event_id().and_then(|id| id.parse().ok());
     let watcher = Watcher { updates, is_brief, last_id, seen: None };
-    let body = stream::body(place, watcher, async |mut it| Some((it.next().await?, it)));
+    let end = call.app.end_of_streams();
+    let body = stream::body(place, end, watcher, async |mut it| Some((it.next().await?, it)));
     Ok(ApiResponse::stream(call.route, stream::MEDIA, body))
 }
 

@@ -1,0 +1,63 @@
+//! Whether this node is ready for traffic. `/readyz` and the open event streams follow the same answer.
+//!
+//! A stream at a node that cannot serve would show old stock without end, because its heartbeats go on.
+//! Ending it makes the client connect again, and a load balancer then picks another node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::App;
+
+/// How long a node may be unready before its streams end: longer than an election between distant hosts.
+const GRACE: Duration = Duration::from_secs(5);
+/// How often readiness is checked while a stream is open.
+const PERIOD: Duration = Duration::from_millis(250);
+
+/// Ends all open streams at once, by dropping the sender. It has none while no stream is open.
+#[derive(Default)]
+pub(crate) struct StreamSwitch(Mutex<Option<watch::Sender<()>>>);
+
+impl App {
+    /// Returns the reasons why this node is not ready for traffic; empty if it is ready.
+    pub(crate) fn not_ready(&self) -> Vec<String> {
+        let mut failing = self.keyring.not_ready();
+        let max = self.options.max_connections;
+        if self.options.connections.is_full(max) {
+            failing.push(format!("all {max} connections are busy (admission.connections)"));
+        }
+        failing
+    }
+
+    /// Returns a future that resolves when an event stream must end, because this node has been unready
+    /// for too long. One task checks that for all streams.
+    pub(crate) fn end_of_streams(self: &Arc<Self>) -> impl Future<Output = ()> + use<> {
+        let mut switch = self.stream_switch.0.lock();
+        let sender = switch.get_or_insert_with(|| {
+            tokio::spawn(watch_readiness(Arc::clone(self)));
+            watch::Sender::new(())
+        });
+        let mut ended = sender.subscribe();
+        // Nothing is ever sent, so only the end of the sender wakes this.
+        async move { drop(ended.changed().await) }
+    }
+}
+
+/// Ends all streams once the node has been unready for `GRACE`. Returns then, or when no stream is left.
+async fn watch_readiness(app: Arc<App>) {
+    let mut ready_at = Instant::now();
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        if app.not_ready().is_empty() {
+            ready_at = Instant::now();
+        }
+        let mut switch = app.stream_switch.0.lock();
+        if ready_at.elapsed() > GRACE || switch.as_ref().is_none_or(watch::Sender::is_closed) {
+            *switch = None;
+            return;
+        }
+    }
+}
