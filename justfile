@@ -73,13 +73,17 @@ long-growth:
 long-restarts:
     ROUNDS=20 cargo test --workspace --test cli rolling_restart -- --nocapture
 
+# Restarts a follower 30 times while the third node is down, and shows how soon the shop sold again.
+long-bare-majority:
+    target/release/jepsen run --workload register --nemesis bare_majority --seconds 310
+
 # Builds the release files twice, and checks that they are identical. Needs cargo-cyclonedx.
 long-release:
     deploy/dist.sh --twice
 
 # Simulates a thousand seeds.
 long-sim:
-    cd jepsen/sim && cargo run -p firstcome-sim -- sweep --seeds 1000..2000 --jobs 2
+    cd jepsen/sim && cargo run --release -- sweep --seeds 1000..2000 --jobs 2
 
 # Checks that every seeded bug is found by every test layer that must find it.
 long-prove:

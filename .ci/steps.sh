@@ -184,17 +184,25 @@ build_docs() {
   RUSTDOCFLAGS="-D warnings" cargo doc --no-deps --workspace --locked --lib --bins --examples
 }
 
+sim="$target/simulation/debug/sim"
+
 # The simulation is a workspace of its own, and shares no build with the rest. Clippy would compile all
-# of it once more: `just sim-lint`. The seeds are the same every time, so a failure is a bug of the change.
-simulate() (
-  sim="$target/simulation/debug/sim"
+# of it once more: `just sim-lint`.
+build_simulation() (
   cd jepsen/sim && cargo fmt --check &&
     RUSTFLAGS="--cfg simulation --cfg tokio_unstable -D warnings" \
-      cargo build --locked --target-dir "$target/simulation" &&
-    "$sim" meta --count 3 &&
-    "$sim" distance &&
-    "$sim" sweep --short --seeds 1..65 --jobs 2 --store "$target/sim-store"
+      cargo build --locked --target-dir "$target/simulation"
 )
+
+# sweep SEEDS: simulates a cluster for each seed. The seeds are the same every time, so a failure is a
+# bug of the change.
+sweep() {
+  "$sim" sweep --short --seeds "$1" --jobs 2 --store "$target/sim-store"
+}
+
+simulate() {
+  "$sim" meta --count 3 && "$sim" distance && sweep 9..65
+}
 
 postfix_cases() {
   as_root python3 tests/tools/postfix.py "$plain" 2>&1 | record_tests
@@ -253,6 +261,8 @@ step build-tests setup compilers build_tests && beside demo $idle
 step test quick "build-tests program" tests
 step lint quick compilers lint && beside test $idle
 step test-fault gate build-fault tests "${fault_build[@]}" --test fault
+step build-simulation setup compilers build_simulation && beside test-fault $idle
+step liveness gate build-simulation sweep 1..9
 # Each browser keeps a core busy.
 step browser gate "build-fault system-tools" tests "${fault_build[@]}" --test browser -- --test-threads "$(nproc)"
 
@@ -280,9 +290,10 @@ step unattended all "program servers" with_s3 systemd_hosts unattended
 step going-live all "program servers" systemd_hosts hosts && beside unattended
 step live-shop all "program servers build-previous" with_previous systemd_hosts live-shop "$previous" && beside unattended
 step lint-other-builds all compilers lint_other_builds && beside unattended $idle
-step simulation all compilers simulate && beside test-tools $idle
+step simulation all build-simulation simulate && beside test-tools $idle
 
 # These judge timing, so nothing runs beside them.
+step bare-majority all program cell 50 register bare_majority "$plain"
 step distance-80 all "program system-tools" distant_cell clicks distance --round-trip 80
 step distance-300 all "program system-tools" distant_cell clicks distance --round-trip 300
 step blip all "program system-tools" distant_cell clicks blip
