@@ -83,7 +83,7 @@ long-release:
 
 # Simulates a thousand seeds.
 long-sim:
-    cd jepsen/sim && cargo run --release -- sweep --seeds 1000..2000 --jobs 2
+    cd jepsen/sim && cargo run --release -p firstcome-sim -- sweep --seeds 1000..2000 --jobs 2
 
 # Checks that every seeded bug is found by every test layer that must find it.
 long-prove:
