@@ -78,7 +78,7 @@ impl Core {
     pub(crate) fn vitals(&self) -> Vitals {
         let Indexes { last, committed } = self.indexes();
         Vitals {
-            is_ready: self.may(Activity::CountAsAvailable),
+            is_ready: self.may(Activity::CountAsHealthy),
             may_lead: self.may_lead(),
             is_stalled: self.is_stuck(self.commit_stall()),
             last,

@@ -43,8 +43,8 @@ pub enum Mode {
 pub enum Activity {
     /// Passing `/readyz`, and keeping event streams open.
     TakeTraffic,
-    /// Counting as available in `doctor`, in alarms, and when members change.
-    CountAsAvailable,
+    /// Counting as healthy in `doctor`, in alarms, and when members change.
+    CountAsHealthy,
     /// Serving browsers, and relying on its rows being current.
     Serve,
     /// Accepting commands, other than those that repair a cluster.
@@ -83,20 +83,20 @@ impl Mode {
     /// Returns what a node in this mode must not do.
     pub const fn forbids(self) -> &'static [Activity] {
         use Activity::{
-            BackUp, CountAsAvailable, DeleteBackups, RefundUnasked, RunEffects, RunTimers, Serve,
+            BackUp, CountAsHealthy, DeleteBackups, RefundUnasked, RunEffects, RunTimers, Serve,
             TakeTraffic, Write,
         };
         match self {
             Self::Stopping => &[TakeTraffic, Write, RunTimers],
-            // A node that is being repaired must count as available, or it could never be promoted.
+            // A node that is being repaired must count as healthy, or it could never be promoted.
             Self::Drained | Self::Forming | Self::Repairing => &[TakeTraffic],
             // These still back up, because their data may be all that is left.
             Self::Withdrawn | Self::Leaderless | Self::CatchingUp => {
-                &[TakeTraffic, CountAsAvailable, Serve]
+                &[TakeTraffic, CountAsHealthy, Serve]
             }
-            Self::Cloned => &[TakeTraffic, CountAsAvailable, Serve, BackUp, DeleteBackups],
+            Self::Cloned => &[TakeTraffic, CountAsHealthy, Serve, BackUp, DeleteBackups],
             // Under load all nodes lag, and browsers would have nowhere to go.
-            Self::Lagging => &[TakeTraffic, CountAsAvailable],
+            Self::Lagging => &[TakeTraffic, CountAsHealthy],
             // These three take traffic, because admins must reach the shop to open it again.
             Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],
             // The rules themselves stop sales and timers, so that all nodes decide the same.

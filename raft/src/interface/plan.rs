@@ -83,6 +83,9 @@ impl ClusterStatus {
     /// Checks a membership change without making it. Returns the resulting voter counts, or the
     /// reason for refusing it.
     pub fn plan(&self, change: MembershipChange) -> Result<Quorum, String> {
+        if matches!(change, MembershipChange::Remove(id) if self.is_rejoining(id)) {
+            return Ok(self.quorum());
+        }
         let member = self.member(change.member())?;
         match change {
             MembershipChange::Promote(_) if member.role == MemberRole::Learner => {
@@ -112,7 +115,12 @@ impl ClusterStatus {
             _ => after == before,
         };
         if after.can_lose().is_none() && !is_harmless {
-            return Err(format!("this would leave no majority: {after}"));
+            let mut why = format!("this would leave no majority: {after}");
+            let others = self.voters(Some(change)).filter(|it| it.id != member.id);
+            for Member { name, .. } in others.filter(|it| it.is_drained()) {
+                why = format!("{why}; {name} counts again after `firstcome node undrain {name}`");
+            }
+            return Err(why);
         }
         // The order archive is checked only for a reachable member: an unreachable one cannot hand
         // over files.
@@ -178,17 +186,19 @@ impl ClusterStatus {
     }
 
     fn count(&self, change: Option<MembershipChange>) -> Quorum {
-        use MembershipChange::{Drain, Undrain};
+        use MembershipChange::{Drain, Remove, Undrain};
         let voters = self.voters(change);
+        let is_damaged = |member: &Member| member.conditions.contains_key(DATA_DAMAGED);
         let available = voters.clone().filter(|member| {
             let is_drained = match change {
                 Some(Drain(id)) if id == member.id => true,
                 Some(Undrain(id)) if id == member.id => false,
-                _ => member.report.as_ref().is_some_and(|it| it.is_drained),
+                // A damaged member could not stand in for a drained one, so its repair need not wait.
+                Some(Remove(id)) if self.member(id).is_ok_and(is_damaged) => false,
+                _ => member.is_drained(),
             };
             let lags = member.is_behind() || self.is_left_out(member);
-            let is_damaged = member.conditions.contains_key(DATA_DAMAGED);
-            member.is_reachable() && !lags && !is_drained && !is_damaged
+            member.is_reachable() && !lags && !is_drained && !is_damaged(member)
         });
         Quorum { voters: voters.count(), available: available.count() }
     }
@@ -204,14 +214,14 @@ mod tests {
     /// Asserts the `expected` result of planning `change`. `members` has one letter per member,
     /// starting with the leader, id 1: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
     /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E`
-    /// such a voter; `U` is a voter that is not ready, `u` such a learner.
+    /// such a voter; `U` is a voter that is not ready, `u` such a learner; `X` is a damaged voter.
     #[track_caller]
     fn check(members: &str, change: MembershipChange, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
             id,
             name: format!("n{id}"),
             role: if "Lbeu".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
-            report: (kind != 'x').then(|| NodeReport {
+            report: (!"xX".contains(kind)).then(|| NodeReport {
                 last: if kind == 'b' { 0 } else { 1001 },
                 order_archive: OrderArchiveStatus {
                     listed: 7,
@@ -223,6 +233,10 @@ mod tests {
             }),
             vitals: "Uu".contains(kind).then(Vitals::default),
             lag: (kind == 's').then_some(10_001),
+            conditions: (kind == 'X')
+                .then(|| (DATA_DAMAGED.to_owned(), String::new()))
+                .into_iter()
+                .collect(),
             ..Member::default()
         });
         let status = ClusterStatus {
@@ -249,6 +263,15 @@ mod tests {
         check("VVs", Drain(2), refused);
         check("VDxL", Remove(4), "1 of 3");
         check("DDx", Undrain(1), "1 of 3");
+    }
+
+    #[test]
+    fn a_drained_voter_delays_a_removal_unless_that_member_is_damaged() {
+        let refusal = "this would leave no majority: 1 of 2 voters available, 2 needed; n2 counts again \
+                       after `firstcome node undrain n2`";
+        check("VDx", Remove(3), refusal);
+        check("VDX", Remove(3), "2 of 2");
+        check("VxX", Remove(3), "this would leave no majority");
     }
 
     /// Story: a node that was 6000 orders behind counted, so `drain` let another one be stopped.
