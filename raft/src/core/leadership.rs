@@ -1,7 +1,7 @@
 //! Leader tracking: which node leads, and whether it has a quorum, as seen from this node.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use firstcome_domain::Millis;
@@ -43,6 +43,8 @@ pub(crate) struct Leadership {
     history: Mutex<VecDeque<LeaderChange>>,
     /// The term of the last leader that began to hand over.
     transferred_term: Mutex<Option<u64>>,
+    /// The highest term for which another node has asked this one for its vote.
+    asked_term: AtomicU64,
     /// See [`crate::election::give_way`].
     has_given_way: AtomicBool,
     /// Whether this node must not act as the leader: see [`crate::membership::clone_check`].
@@ -72,6 +74,7 @@ impl Leadership {
             latest: watch::Sender::new(None),
             history: Mutex::default(),
             transferred_term: Mutex::new(None),
+            asked_term: AtomicU64::new(0),
             has_given_way: AtomicBool::new(false),
             is_suspended: AtomicBool::new(false),
             has_withdrawn: AtomicBool::new(false),
@@ -130,16 +133,26 @@ impl Leadership {
         *self.transferred_term.lock() = Some(term);
     }
 
+    /// Records that a candidate has asked for this node's vote. A node that the old leader cannot reach
+    /// learns only from this that leadership is being transferred.
+    pub(crate) fn record_vote_request(&self, term: u64, is_transfer: bool) {
+        self.asked_term.fetch_max(term, Ordering::Relaxed);
+        if is_transfer {
+            self.record_transfer(term.saturating_sub(1));
+        }
+    }
+
     /// Records a new leader, wakes the tasks that wait for one, and adds it to the bounded history
     /// of leader changes. The first leader that this node sees is left out of the history.
     pub(crate) fn record_leader(&self, id: u64, term: u64, name: String, at: Millis) {
         if self.latest.send_replace(Some(id)).is_some() {
             let is_transfer = self.transferred_term.lock().is_some_and(|from| from + 1 == term);
+            let was_missed = id != self.id && self.asked_term.load(Ordering::Relaxed) < term;
             let mut history = self.history.lock();
             if history.len() == CHANGES_KEPT {
                 history.pop_front();
             }
-            history.push_back(LeaderChange { at, leader: name, term, is_transfer });
+            history.push_back(LeaderChange { at, leader: name, term, is_transfer, was_missed });
         }
     }
 

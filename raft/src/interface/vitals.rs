@@ -75,4 +75,6 @@ pub struct LeaderChange {
     pub term: u64,
     /// Whether the previous leader transferred leadership; otherwise it was lost.
     pub is_transfer: bool,
+    /// Whether this node was away at the time, and so may have missed that it was a transfer.
+    pub was_missed: bool,
 }

@@ -157,6 +157,9 @@ async fn leadership_moves_to_the_node_that_reaches_both_others() {
         insist(&node, order(n)).await;
         until_ready(&node, true).await;
     }
+    let changes = cluster.node(stranded).poll_members().await.leader_changes;
+    let last = changes.last().expect("a change");
+    assert!(last.is_transfer || last.was_missed, "it counts the handover as an election");
 }
 
 /// The leader keeps sending heartbeats to its last follower, which must not take them for a majority.
