@@ -53,7 +53,7 @@ pub use interface::plan::{MembershipChange, Quorum};
 pub use interface::result::{Executed, Failure, FailureReason, Reply, StartError};
 pub use interface::status::{
     self, ApplicationStatus, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus,
-    DiskReport, Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
+    DiskReport, Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, Rejoining, TlsReport,
 };
 pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
 pub use membership::clone_check::cluster_at;

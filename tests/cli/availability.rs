@@ -83,7 +83,7 @@ fn a_drained_node_sends_its_watchers_to_the_others() {
     cluster.hashes();
     let mut leaving = streams(&cluster, 2, &sale);
     let [mut staying, ..] = streams(&cluster, 1, &sale);
-    cluster.insist("node drain n3");
+    cluster.insist("node drain n3 --yes");
     assert!(leaving.iter_mut().all(Stream::ends));
     cluster.sell(0, &sale, 1);
     assert!(staying.reaches(r#""available":9"#));

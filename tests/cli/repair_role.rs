@@ -19,6 +19,12 @@ impl Cluster {
         self.nodes[2].extra.push(argument.to_owned());
     }
 
+    /// Damages n3, and starts it on a port at which the others do not call it.
+    fn strand_third(&mut self) {
+        self.damage_third(&format!("--set=node.listen.peer=127.0.0.1:{}", free_ports(1)[0]));
+        self.spawn(2);
+    }
+
     /// Waits until n3 has this member id, and is unready only because it lacks its vote.
     fn until_third_awaits_its_vote(&self, id: u64) {
         until("n3 waits for its vote", || {
@@ -128,14 +134,57 @@ fn a_repair_that_waits_for_a_majority_names_each_peer_and_its_reason() {
 }
 
 #[test]
-fn a_repair_whose_node_cannot_be_called_says_so_on_every_host() {
+fn a_node_that_cannot_join_again_raises_an_alarm_on_every_host_until_it_is_removed() {
+    for is_down in [false, true] {
+        let (mut cluster, _) = shop();
+        cluster.strand_third();
+        let reason = format!("no node answers at {}", cluster.nodes[2].peer);
+        for at in [0, 1] {
+            cluster.doctor_says(at, "alarm data_damaged on n3: it has left to repair itself");
+            cluster.doctor_says(at, &reason);
+        }
+        cluster.doctor_says(2, &reason);
+        until("it is logged", || cluster.log(2).contains(&reason).then_some(()));
+
+        if is_down {
+            cluster.kill(&[2]);
+            cluster.nodes[2].extra.pop();
+        }
+        cluster.insist("cluster remove n3 --yes");
+        if is_down {
+            cluster.spawn(2);
+        }
+        cluster.assert_third_stays_out();
+        cluster.doctor_says(0, "no alarms");
+        cluster.doctor_says(1, "no alarms");
+    }
+}
+
+#[test]
+fn a_node_that_has_joined_although_its_old_id_was_given_up_leaves_again() {
     let (mut cluster, _) = shop();
-    cluster.damage_third(&format!("--set=node.listen.peer=127.0.0.1:{}", free_ports(1)[0]));
+    cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);
-    let reason = format!("no node answers at {}", cluster.nodes[2].peer);
-    cluster.doctor_says(0, &format!("n3 asks to join, and is refused: {reason}"));
-    cluster.doctor_says(2, &reason);
-    until("it is logged", || cluster.log(2).contains(&reason).then_some(()));
+    cluster.until_third_awaits_its_vote(4);
+    // The request comes too late, but leaves the same audit entry as one that just precedes the join.
+    let removal = Request::delete("/v1/cluster/members/3").by(&cluster.admin);
+    assert_eq!(removal.send(cluster.api(0)).expect("a response").status, 409);
+    // A linearizable read shows that n3 has that entry.
+    let read = Request::get("/v1/cluster").by(&cluster.admin);
+    until("n3 has the entry", || read.send(cluster.api(2)).ok().filter(|it| it.status == 200));
+    cluster.kill(&[2]);
+    cluster.spawn(2);
+    cluster.assert_third_stays_out();
+}
+
+#[test]
+fn a_drained_voter_does_not_delay_a_repair() {
+    let (mut cluster, _) = shop();
+    cluster.insist("node drain n2 --yes");
+    cluster.damage_third(NO_PROMOTION);
+    cluster.spawn(2);
+    cluster.until_third_awaits_its_vote(4);
+    cluster.doctor_says(0, "alarm data_damaged on n3: it is repairing itself");
 }
 
 #[test]

@@ -1,12 +1,14 @@
 //! Turns what Raft reports into response bodies.
 
-use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody, NodeHashBody, QuorumBody};
+use firstcome_api_types::cluster::{
+    ClusterBody, HashBody, MemberBody, NodeHashBody, QuorumBody, RejoiningBody,
+};
 use firstcome_api_types::diagnosis::{LeaderChangeBody, LinkBody};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::{Millis, Revision};
 use firstcome_raft::{
     CertificateUsage, ClusterStatus, LeaderChange, Link, LinkState, Member, MemberRole, Node,
-    NodeHash, Quorum,
+    NodeHash, Quorum, Rejoining,
 };
 use firstcome_services::alarm;
 
@@ -65,7 +67,12 @@ pub(crate) fn cluster_body(node: &Node, status: &ClusterStatus, now: Millis) -> 
         alarms: alarm::raised(node, status, now),
         feature_level: status.level,
         members: status.members.iter().map(member_body).collect(),
+        rejoining: status.rejoining.iter().map(rejoining_body).collect(),
     }
+}
+
+fn rejoining_body(node: &Rejoining) -> RejoiningBody {
+    RejoiningBody { id: node.old_id, name: node.name.clone() }
 }
 
 pub(crate) fn quorum_body(quorum: Quorum) -> QuorumBody {

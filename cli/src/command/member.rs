@@ -99,11 +99,14 @@ pub(super) fn tolerates(can_lose: u64) -> String {
     }
 }
 
-/// Resolves a member's name to its id. A number that is no member's name is taken as the id.
+/// Resolves a member's name to its id, which for a node in the middle of its repair is the id that it had.
+/// A number that is no member's name is taken as the id.
 pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> {
     let cluster = known_cluster(client).await?;
-    let found = cluster.members.iter().find(|it| it.name == member);
-    found.map(|it| it.id).or_else(|| member.parse().ok()).ok_or_else(|| {
+    let members = cluster.members.iter().map(|it| (it.id, &it.name));
+    let mut all = members.chain(cluster.rejoining.iter().map(|it| (it.id, &it.name)));
+    let found = all.find(|(_, name)| *name == member);
+    found.map(|(id, _)| id).or_else(|| member.parse().ok()).ok_or_else(|| {
         let message = format!("no member is named {member}: see firstcome cluster members");
         ExitError::new(Exit::Refused, message).into()
     })

@@ -38,6 +38,19 @@ pub struct ClusterBody {
     pub alarms: Vec<Alarm>,
     pub feature_level: u16,
     pub members: Vec<MemberBody>,
+    /// The nodes that have left to repair themselves, and have not joined again.
+    #[serde(default)]
+    pub rejoining: Vec<RejoiningBody>,
+}
+
+/// A node in the middle of its repair.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = RejoiningNode)]
+pub struct RejoiningBody {
+    /// The member id that it had. Removing that member gives the node up.
+    pub id: u64,
+    #[schema(example = "n3")]
+    pub name: String,
 }
 
 /// One member. What only the member knows is `null` if it did not respond or was not asked.

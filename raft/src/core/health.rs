@@ -6,13 +6,12 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::interface::status::{ApplicationStatus, DiskReport, JOIN_REFUSED, STALE_DATA};
+use crate::interface::status::{
+    ApplicationStatus, DiskReport, PROMOTION_BLOCKED, REPAIRING, Rejoining, STALE_DATA,
+};
 
 /// How often a refused peer is logged: it calls again several times a second.
 const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
-
-/// How long a refused join is reported. A node that keeps trying asks each member far more often.
-const REFUSED_JOIN_TIME: Duration = Duration::from_secs(10);
 
 /// Kept in memory: a node that restarts is not drained, and measures again.
 #[derive(Default)]
@@ -32,8 +31,8 @@ pub(crate) struct Health {
     pub(crate) repair: Mutex<Option<String>>,
     /// See [`crate::membership::promotion`].
     awaits_vote: AtomicBool,
-    /// Why this node last turned away a node that asked to join, and when.
-    refused_join: Mutex<Option<(String, Instant)>>,
+    /// See [`crate::integrity::rejoining`]. The key is the node's name.
+    pub(crate) rejoining: Mutex<BTreeMap<String, Rejoining>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
@@ -56,11 +55,6 @@ impl Health {
 
     pub(crate) fn set_awaits_vote(&self, awaits_vote: bool) {
         self.awaits_vote.store(awaits_vote, Ordering::Relaxed);
-    }
-
-    /// Records why a node could not join, or with `None` that one has joined.
-    pub(crate) fn set_refused_join(&self, why: Option<String>) {
-        *self.refused_join.lock() = why.map(|why| (why, Instant::now()));
     }
 
     pub(crate) fn is_drained(&self) -> bool {
@@ -92,10 +86,10 @@ impl Health {
     /// [`crate::Member::conditions`].
     pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
         let mut all = self.conditions.lock().clone();
-        if let Some((why, at)) = &*self.refused_join.lock()
-            && at.elapsed() < REFUSED_JOIN_TIME
-        {
-            all.insert(JOIN_REFUSED.to_owned(), why.clone());
+        if self.awaits_vote() {
+            let why = all.get(PROMOTION_BLOCKED).map(|why| format!(": {why}")).unwrap_or_default();
+            let text = format!("it is repairing itself, and is not a voter again yet{why}");
+            all.insert(REPAIRING.to_owned(), text);
         }
         all
     }

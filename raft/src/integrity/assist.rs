@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use firstcome_domain::audit::command::AutomaticChange;
 
+use super::rejoining;
 use crate::core::{Core, files};
 use crate::interface::fatal::DamageKind;
 use crate::interface::mode::Mode;
@@ -67,10 +68,10 @@ async fn carry_out(
     {
         return Err(Refusal::Certificate);
     }
-    if let Some(id) = standing.node_id
-        && !hear_member(core, id, request)
-    {
-        return Err(Refusal::Outdated);
+    match standing.node_id {
+        Some(id) if !hear_member(core, id, request) => return Err(Refusal::Outdated),
+        Some(_) => {}
+        None => rejoining::record(core, request),
     }
     match request.step {
         RepairStep::Report => Ok(standing),
@@ -137,20 +138,8 @@ async fn is_removed_by_operator(
     core: &Arc<Core>,
     request: &RepairRequest,
 ) -> Result<bool, Refusal> {
-    let Some(old_id) = request.node_id else { return Ok(false) };
-    // An id of another history says nothing about this one.
-    if request.cluster != core.roster().cluster {
-        return Ok(false);
-    }
-    let core = Arc::clone(core);
-    let name = request.name.clone();
-    let search = files::spawn_blocking(move || {
-        core.read(|rows| core.application.is_removed_by_operator(rows, &name, old_id))
-    });
-    match search.await {
-        Ok(Ok(is_removed)) => Ok(is_removed),
-        Ok(Err(_)) | Err(_) => Err(Refusal::FilesLost),
-    }
+    let Some(old_id) = rejoining::old_id(core, request) else { return Ok(false) };
+    rejoining::is_given_up(core, &request.name, old_id).await.ok_or(Refusal::FilesLost)
 }
 
 /// Asks the leader to remove the caller's member id, and returns the remaining members once that is

@@ -58,8 +58,8 @@ pub const DATA_DAMAGED: &str = "data_damaged";
 pub const DATA_CONFLICT: &str = "data_conflict";
 /// The condition of a lone voter that is closed, because a backup or its log archive is ahead of its log.
 pub const STALE_DATA: &str = "stale_data";
-/// The condition of a member that has just turned away a node that asked to join.
-pub const JOIN_REFUSED: &str = "join_refused";
+/// The condition of a node that has joined again after its repair, and has yet to get its vote back.
+pub const REPAIRING: &str = "repairing";
 /// The condition of a learner that is meant to become a voter, while something prevents that.
 pub const PROMOTION_BLOCKED: &str = "promotion_blocked";
 /// The condition of a node that has skipped a command whose rule failed.
@@ -90,6 +90,11 @@ impl Member {
     /// that commits, has just stepped down, has not caught up, or lags in applying entries.
     pub fn is_unready(&self) -> bool {
         self.is_reachable() && self.vitals.as_ref().is_some_and(|vitals| !vitals.is_ready)
+    }
+
+    /// Returns whether the member answers, and says that it is drained.
+    pub fn is_drained(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| report.is_drained)
     }
 
     /// Returns whether the member answered the status request. Returns `false` if it was not asked.
@@ -283,11 +288,31 @@ pub struct ClusterStatus {
     pub warnings: Vec<String>,
     /// All members, by id.
     pub members: Vec<Member>,
+    /// The nodes that have left for a repair and have not joined again, as far as they have told this node.
+    pub rejoining: Vec<Rejoining>,
     /// The latest leader changes that this node has seen, oldest first.
     pub leader_changes: Vec<LeaderChange>,
 }
 
+/// A node in the middle of its repair, between the removal of its old member id and its joining.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Rejoining {
+    /// The member id that it had.
+    pub old_id: u64,
+    /// Its name.
+    pub name: String,
+    /// Its peer address.
+    pub peer: String,
+    /// What it last said that it was waiting for.
+    pub reason: String,
+}
+
 impl ClusterStatus {
+    /// Returns whether a node that had this member id is [rejoining](Rejoining).
+    pub fn is_rejoining(&self, old_id: u64) -> bool {
+        self.rejoining.iter().any(|it| it.old_id == old_id)
+    }
+
     /// Returns whether a member reports that it is not ready while another member is ready. A
     /// reachable member without a health report counts as ready. If none is ready, the cluster
     /// lacks a working leader, which says nothing about this member.

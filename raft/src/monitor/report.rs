@@ -227,6 +227,8 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let ready =
         members.iter().filter(|m| m.is_reachable() && !m.is_unready()).map(|m| m.id).collect();
     let halves = seen.membership().get_joint_config();
+    let rejoining = core.health.rejoining.lock().clone().into_values();
+    let rejoining = rejoining.filter(|it| seen.nodes().all(|(_, node)| node.name != it.name));
     ClusterStatus {
         cluster_uuid: core.identity.cluster_uuid.clone(),
         cluster_name: core.options.cluster_name.clone(),
@@ -243,6 +245,7 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
         warnings: warnings(core),
         can_lose: if leader_id.is_some() { can_lose(halves, &ready) } else { 0 },
         members,
+        rejoining: rejoining.collect(),
         leader_changes: core.leadership.history(),
     }
 }

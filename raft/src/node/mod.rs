@@ -56,7 +56,7 @@ use crate::core::read_queue::ReadQueue;
 use crate::core::{batcher, files};
 use crate::election::{clock_skew, disk_space, failover, give_way};
 use crate::format::stored;
-use crate::integrity::{leave, positions, repair, scrub, stale, watch};
+use crate::integrity::{leave, positions, rejoining, repair, scrub, stale, watch};
 use crate::interface::application::Application;
 use crate::interface::fatal::{DamageKind, FatalErrorSlot, exit};
 use crate::interface::mode::{Activity, Mode};
@@ -137,7 +137,11 @@ impl Node {
         let mut listener = listen(&options).await?;
         options.starting.waits_for("it is reading its files");
         let dir = if DataDir::is_vacant_on(&*options.disk, &options.data_dir)? {
-            bootstrap::first_start(&options, listener.as_mut()).await?
+            tokio::select! {
+                biased;
+                dir = bootstrap::first_start(&options, listener.as_mut()) => dir?,
+                removed = repair::watch_joining(&options, damage.as_ref()) => return Err(removed),
+            }
         } else {
             let (disk, pages) = (Arc::clone(&options.disk), &options.starting.pages);
             DataDir::open_lazy(disk, &options.data_dir, pages, options.verify)?
@@ -281,6 +285,7 @@ impl Node {
             tokio::spawn(positions::report(Arc::clone(&core))),
             tokio::spawn(positions::keep_saved(Arc::clone(&core))),
             tokio::spawn(scrub::run(Arc::clone(&core))),
+            tokio::spawn(rejoining::forget_finished(Arc::clone(&core))),
             tokio::spawn(stale::keep_checking(Arc::clone(&core))),
         ];
         let joins_as_voter = core.options.join.as_ref().is_some_and(|join| !join.as_learner);

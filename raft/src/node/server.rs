@@ -195,13 +195,8 @@ async fn bootstrap_reply(
             }
             tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
             match admin::send_to_leader(core, AdminRequest::Join(address.clone())).await {
-                Ok(_) => {
-                    core.health.set_refused_join(None);
-                    BootstrapReply::Adopted
-                }
+                Ok(_) => BootstrapReply::Adopted,
                 Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
-                    let refusal = format!("{} asks to join, and is refused: {why}", address.name);
-                    core.health.set_refused_join(Some(refusal));
                     BootstrapReply::Refused(why)
                 }
                 Err(_) => BootstrapReply::Later,
@@ -406,6 +401,9 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
         }
         Request::Vote(r) => {
             let mut rpc = VoteRequest::<TypeConfig>::new(r.vote.into_raft(), raft_log_id(r.last));
+            if !r.pre {
+                core.leadership.record_vote_request(rpc.vote.leader_id.term, r.transfer);
+            }
             // The request does not name the leader that handed over: it is the one of the term before.
             let own = core.leadership.metrics().borrow_watched().vote;
             let is_next = rpc.vote.leader_id.term == own.leader_id.term + 1;

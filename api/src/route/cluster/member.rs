@@ -34,7 +34,7 @@ routes! {
 
     with { names: &[MEMBER], ..CHANGE }
 
-    /// Removes a member. Its ID is never used again.
+    /// Removes a member, or gives up a node that is `rejoining`. Its ID is never used again.
     remove_member { status: 204, master_key: MasterKey::Accepted } => remove;
 
     /// Makes a learner that is in sync a voter.
@@ -107,7 +107,13 @@ async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
-    apply(&call, MembershipChange::Remove(call.id()?)).await?;
+    let id = call.id()?;
+    if call.app.node.cluster(true).await?.is_rejoining(id) {
+        // Its repair has removed that id already. The entry in the audit log keeps the node out.
+        record(&call, ClusterRequest::RemoveMember(id)).await?;
+    } else {
+        apply(&call, MembershipChange::Remove(id)).await?;
+    }
     ApiResponse::json(call.route, &())
 }
 

@@ -5,12 +5,10 @@
 
 pub mod checklist;
 
-use std::collections::BTreeSet;
-
 use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Status;
-use firstcome_raft::status::{JOIN_REFUSED, PROMOTION_BLOCKED};
+use firstcome_raft::status::PROMOTION_BLOCKED;
 use firstcome_raft::{ClusterStatus, DiskReport};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
@@ -19,7 +17,7 @@ use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 const SEARCHED_MAX: usize = 1000;
 
 /// Returns a warning if the cluster has fewer than three voters, or an even number. Also says why a
-/// node that is joining, or is being repaired, has not become a voter.
+/// node that has joined is not a voter yet.
 pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     let mut advice = Vec::new();
     match cluster.quorum().voters {
@@ -29,10 +27,6 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
         }
         _ => {}
     }
-    // A node asks every member to let it join, so several may report the same refusal.
-    let refusals: BTreeSet<_> =
-        cluster.members.iter().filter_map(|it| it.conditions.get(JOIN_REFUSED)).collect();
-    advice.extend(refusals.into_iter().map(|refusal| format!("{refusal}.")));
     for member in &cluster.members {
         if let Some(why) = member.conditions.get(PROMOTION_BLOCKED) {
             advice.push(format!("{} is not a voter yet: {why}.", member.name));

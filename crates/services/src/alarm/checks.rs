@@ -9,7 +9,7 @@ use std::time::Duration;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_raft::status::{
-    CLOCK_UNDECIDED, CLONED, COMMAND_SKIPPED, DATA_CONFLICT, DATA_DAMAGED, STALE_DATA,
+    CLOCK_UNDECIDED, CLONED, COMMAND_SKIPPED, DATA_CONFLICT, DATA_DAMAGED, REPAIRING, STALE_DATA,
 };
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
 use firstcome_storage::query::ReadView;
@@ -39,6 +39,7 @@ const UPGRADE_TIME: Duration = Duration::from_hours(1);
 /// The manual advises watching a new release for a day before finalizing the upgrade.
 const TRIAL_TIME: Duration = Duration::from_hours(48);
 
+const REPAIR_REMEDY: &str = "Keep the other nodes running until its repair has finished, or give it up with `firstcome cluster remove`";
 const NAME_REMEDY: &str = "Correct or remove that DNS record, or open the port";
 const NAME_PAGE: &str = "/manual/runbook/name-unreachable";
 
@@ -63,6 +64,8 @@ pub(super) enum Test {
     Report(fn(&NodeReport, Millis) -> Option<String>),
     /// Raises the alarm for each member that reports the condition with this name.
     Condition(&'static str),
+    /// Raises the alarm for each node that has left for its repair, and has not joined again.
+    Rejoining,
     /// Runs on the replicated state of the local node.
     Rows(RowsTest),
 }
@@ -98,6 +101,20 @@ pub(super) const CHECKS: &[Check] = &[
         remedy: "Keep the other nodes running, and check that host's disk. Replace the node's data unless it repairs itself; if no majority can return, use `firstcome recover`",
         page: "/manual/runbook/damaged-data",
         mail_after: AT_ONCE,
+    },
+    Check {
+        name: DATA_DAMAGED,
+        test: Test::Rejoining,
+        remedy: REPAIR_REMEDY,
+        page: "/manual/runbook/damaged-data",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: DATA_DAMAGED,
+        test: Test::Condition(REPAIRING),
+        remedy: REPAIR_REMEDY,
+        page: "/manual/runbook/damaged-data",
+        mail_after: RESTART_TIME,
     },
     Check {
         name: "no_quorum",
@@ -153,6 +170,13 @@ pub(super) const CHECKS: &[Check] = &[
         name: "member_down",
         test: Test::Member(network::member_down),
         remedy: "Start it, or replace it if its disk is lost",
+        page: "/manual/runbook/node-down",
+        mail_after: RESTART_TIME,
+    },
+    Check {
+        name: "member_down",
+        test: Test::Member(network::member_left),
+        remedy: "Deal with the alarm data_damaged first",
         page: "/manual/runbook/node-down",
         mail_after: RESTART_TIME,
     },

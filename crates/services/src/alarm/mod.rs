@@ -22,7 +22,7 @@ use firstcome_api_types::cluster::Alarm;
 use firstcome_domain::Millis;
 use firstcome_domain::alarm::AlarmText;
 use firstcome_domain::alarm::command::TEXT_CHARS_MAX;
-use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Rejoining};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
@@ -131,6 +131,12 @@ fn run_checks(
             }),
             Test::Condition(name) => {
                 asked.clone().for_each(|it| raise(Some(it), it.conditions.get(*name).cloned()));
+            }
+            Test::Rejoining => {
+                for Rejoining { name, reason, .. } in &cluster.rejoining {
+                    let detail = format!("it has left to repair itself, and is not back: {reason}");
+                    alarms.push(Raised { check, node: Some(name.clone()), detail });
+                }
             }
         }
     }

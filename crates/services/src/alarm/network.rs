@@ -1,7 +1,7 @@
 //! The alarms that follow from the links between members, and from changes of leader.
 
 use firstcome_domain::Millis;
-use firstcome_raft::status::DATA_DAMAGED;
+use firstcome_raft::status::{DATA_DAMAGED, REPAIRING};
 use firstcome_raft::{ClusterStatus, LinkState, Member};
 
 /// This many elections within [`ELECTION_WINDOW_MS`] are too many. Transfers do not count.
@@ -17,24 +17,42 @@ pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     leader.vitals.as_ref()?.is_stalled.then(|| format!("{} leads, but cannot commit", leader.name))
 }
 
-/// Returns an alarm text if the member is unreachable, unless it is known to be running and this
-/// node's own link to it is blocked.
+/// Returns an alarm text if the member is down, and may simply be started.
 pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    silence(cluster, member).filter(|_| damage_warning(cluster, member).is_none())
+}
+
+/// Returns an alarm text if the member seems to be down, and damaged data is the likely cause.
+pub(super) fn member_left(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    Some(format!("{}; {}", silence(cluster, member)?, damage_warning(cluster, member)?))
+}
+
+/// Describes the silence of an unreachable member, unless it is known to be running and this node's own
+/// link to it is blocked.
+fn silence(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let mut failing = failing(cluster, LinkState::Blocked);
     let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));
+    if member.is_reachable() || is_cut {
+        return None;
+    }
     let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
+    Some(format!("no response at {}{}", member.peer, why.unwrap_or_default()))
+}
+
+/// Returns a warning if damaged data may be why a member does not respond.
+fn damage_warning(cluster: &ClusterStatus, member: &Member) -> Option<&'static str> {
     // Nodes that have lost their files do not answer each other, although they keep running.
     let has_lost_files =
         |it: &Member| it.id == cluster.node_id && it.conditions.contains_key(DATA_DAMAGED);
-    let warning = if cluster.members.iter().any(has_lost_files) {
-        "; it may have lost its files too, so run `firstcome doctor` there before you restart it"
+    if cluster.members.iter().any(has_lost_files) {
+        Some(
+            "it may have lost its files too, so run `firstcome doctor` there before you restart it",
+        )
     } else if member.conditions.contains_key(DATA_DAMAGED) {
-        "; it has left because of its data, so follow the alarm data_damaged"
+        Some("it has left because of its data, so follow the alarm data_damaged")
     } else {
-        ""
-    };
-    (!member.is_reachable() && !is_cut)
-        .then(|| format!("no response at {}{}{warning}", member.peer, why.unwrap_or_default()))
+        None
+    }
 }
 
 /// Returns an alarm text if the member is running, but other members cannot connect to it.
@@ -62,17 +80,18 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     let committed = leader.and_then(|it| it.vitals.as_ref()).map_or(0, |it| it.committed);
     let missing = member.vitals.as_ref().map_or(0, |own| committed.saturating_sub(own.applied));
     let lag = member.lag.unwrap_or(0).max(missing);
-    if cluster.is_left_out(member) {
+    // A node that is being repaired has an alarm of its own.
+    if cluster.is_left_out(member) && !member.conditions.contains_key(REPAIRING) {
         return Some(format!("it is not ready, and {lag} entries behind"));
     }
     member.is_behind().then(|| format!("{lag} entries behind"))
 }
 
 /// Returns an alarm text if there were too many elections in the last 10 minutes. Leadership
-/// transfers do not count.
+/// transfers do not count, nor do changes that may have been one.
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
-    let elections = recent.filter(|it| !it.is_transfer).count();
+    let elections = recent.filter(|it| !it.is_transfer && !it.was_missed).count();
     (elections >= ELECTIONS_MAX).then(|| format!("{elections} elections in 10 minutes"))
 }
 
@@ -178,10 +197,12 @@ mod tests {
     #[test]
     fn only_recent_elections_count_towards_the_alarm() {
         let with_first = |ago_ms: i64, is_transfer| {
-            let change =
-                |at, is_transfer| LeaderChange { at, leader: String::new(), term: 0, is_transfer };
-            let changes =
-                [change(NOW.plus(-ago_ms), is_transfer), change(NOW, false), change(NOW, false)];
+            let (leader, term) = (String::new(), 0);
+            let election =
+                LeaderChange { at: NOW, leader, term, is_transfer: false, was_missed: false };
+            let first = LeaderChange { at: NOW.plus(-ago_ms), is_transfer, ..election.clone() };
+            let missed = LeaderChange { was_missed: true, ..election.clone() };
+            let changes = [first, missed, election.clone(), election];
             alarms(|cluster| cluster.leader_changes = changes.into())
         };
         assert_eq!(with_first(599_999, false), ["leader_changes : 3 elections in 10 minutes"]);

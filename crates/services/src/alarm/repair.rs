@@ -14,6 +14,8 @@ use super::checks::CHECKS;
 use crate::mail::Mailer;
 
 const PERIOD: Duration = Duration::from_secs(1);
+const REMEDY: &str =
+    "Look for disk errors on that host with `sudo dmesg`, and replace it if its disk is failing";
 
 /// Waits until a repair has finished, queues its mail, and closes it. Never returns.
 pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
@@ -24,7 +26,8 @@ pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
         tokio::time::sleep(PERIOD).await;
         let Some(reason) = finished else { continue };
         let detail = format!("it has repaired itself, after it found this: {reason}");
-        let text = Raised { check, node: Some(node.name().to_owned()), detail }.to_text();
+        let mut text = Raised { check, node: Some(node.name().to_owned()), detail }.to_text();
+        REMEDY.clone_into(&mut text.remedy);
         let command = Command::by_node(Action::AlarmReport(AlarmReport::Raised(text)));
         if mailer.has_transport() && node.propose(command).await.is_err() {
             continue;
