@@ -200,15 +200,16 @@ impl Plan {
         let rows: Vec<Vec<String>> = self.survivors.iter().map(row).collect();
         let table = output::table(&["SURVIVOR", "TERM", "LAST", "COMMITTED", "APPLIED"], &rows);
         let Survivor { identity, last, committed, log_time_ms, .. } = &self.chosen;
+        let lost = self.lost();
+        let given_up = if lost.is_empty() { "no other node".to_owned() } else { lost.join(", ") };
         format!(
             "{table}\n\
              continues:    {}\n\
-             given up:     {}\n\
+             given up:     {given_up}\n\
              kept:         its whole log, up to revision {last}; entries after {committed} may be \
              unconfirmed\n\
              may be lost:  whatever the others confirmed without it, from about {}",
             identity.name,
-            self.lost().join(", "),
             rfc3339::format(*log_time_ms),
         )
     }
