@@ -233,6 +233,13 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
              that lists it, and with a master key that all nodes share",
         ));
     }
+    let peer =
+        Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
+    let silent = |error| rejected(format!("no node answers at {}: {error}", peer.peer));
+    // A node that cannot be called keeps asking, and must not block other changes while calls time out.
+    if initiator == Initiator::Node {
+        bootstrap::contact(&core.options, &peer, &BootstrapRequest::Probe).await.map_err(silent)?;
+    }
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let mut seen = require_uniform_config(core.membership())?;
     // A learner of this name and address whose directory is empty is left from an interrupted attempt.
@@ -245,8 +252,6 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
         }
         found => found.map(|(id, _)| *id),
     };
-    let peer =
-        Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
     let probed = bootstrap::contact_certified(&core.options, &peer, &BootstrapRequest::Probe).await;
     let certified = match probed {
         Ok((BootstrapReply::Vacant { name, .. }, certified)) if name == address.name => certified,
@@ -257,9 +262,7 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
             let why = "a node is added with an empty directory";
             return Err(rejected(format!("the node at {} holds data; {why}", peer.peer)));
         }
-        Err(error) => {
-            return Err(rejected(format!("no node answers at {}: {error}", peer.peer)));
-        }
+        Err(error) => return Err(silent(error)),
     };
     // The ids of former members are known only once their entries are applied.
     let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);

@@ -379,7 +379,11 @@ async fn request_join(options: &Options) -> StartError {
                 None => error.to_string(),
             },
         };
-        options.starting.waits_for(format!("it cannot join through {address} yet: {why}"));
+        let mut waiting = format!("it cannot join through {address} yet: {why}");
+        if is_repairing {
+            waiting += "; for its repair, see `firstcome manual runbook/damaged-data`";
+        }
+        options.starting.waits_for(waiting);
         if (round / peers.len()).is_multiple_of(ROUNDS_PER_LINE as usize) {
             tracing::warn!(address, why, "cannot join through this peer port yet; trying again");
         }
