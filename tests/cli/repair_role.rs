@@ -1,6 +1,7 @@
 //! A node in the middle of its repair: what it says, what it remembers, and that it stays removed.
 
 use std::fs;
+use std::net::TcpListener;
 
 use serde_json::{Value, json};
 
@@ -149,6 +150,15 @@ fn a_node_that_cannot_join_again_raises_an_alarm_on_every_host_until_it_is_remov
         if is_down {
             cluster.kill(&[2]);
             cluster.nodes[2].extra.pop();
+            for at in [0, 1] {
+                let file = cluster.data(at).join("peers.json");
+                until("it is saved", || {
+                    fs::read_to_string(&file).ok()?.contains("old_id").then_some(())
+                });
+                cluster.kill(&[at]);
+                cluster.restart(&[at]);
+                cluster.doctor_says(at, "alarm data_damaged on n3");
+            }
         }
         cluster.insist("cluster remove n3 --yes");
         if is_down {
@@ -169,12 +179,20 @@ fn a_node_that_has_joined_although_its_old_id_was_given_up_leaves_again() {
     // The request comes too late, but leaves the same audit entry as one that just precedes the join.
     let removal = Request::delete("/v1/cluster/members/3").by(&cluster.admin);
     assert_eq!(removal.send(cluster.api(0)).expect("a response").status, 409);
-    // A linearizable read shows that n3 has that entry.
-    let read = Request::get("/v1/cluster").by(&cluster.admin);
-    until("n3 has the entry", || read.send(cluster.api(2)).ok().filter(|it| it.status == 200));
-    cluster.kill(&[2]);
-    cluster.spawn(2);
     cluster.assert_third_stays_out();
+}
+
+#[test]
+fn a_node_that_cannot_join_again_does_not_hold_up_other_changes() {
+    let (mut cluster, _) = shop();
+    cluster.strand_third();
+    // Calls to n3 are accepted here, and time out.
+    let _silent = TcpListener::bind(&cluster.nodes[2].peer).expect("its port");
+    cluster.doctor_says(0, "no TLS handshake in time");
+    for _ in 0..10 {
+        let (code, output) = cluster.command(0, "node undrain n1");
+        assert_eq!(code, 0, "{output}");
+    }
 }
 
 #[test]

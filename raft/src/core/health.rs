@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use crate::interface::status::{
-    ApplicationStatus, DiskReport, PROMOTION_BLOCKED, REPAIRING, Rejoining, STALE_DATA,
+    ApplicationStatus, DiskReport, PROMOTION_BLOCKED, REPAIRING, STALE_DATA,
 };
 
 /// How often a refused peer is logged: it calls again several times a second.
@@ -31,8 +31,6 @@ pub(crate) struct Health {
     pub(crate) repair: Mutex<Option<String>>,
     /// See [`crate::membership::promotion`].
     awaits_vote: AtomicBool,
-    /// See [`crate::integrity::rejoining`]. The key is the node's name.
-    pub(crate) rejoining: Mutex<BTreeMap<String, Rejoining>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }

@@ -68,11 +68,12 @@ async fn carry_out(
     {
         return Err(Refusal::Certificate);
     }
-    match standing.node_id {
-        Some(id) if !hear_member(core, id, request) => return Err(Refusal::Outdated),
-        Some(_) => {}
-        None => rejoining::record(core, request),
+    if let Some(id) = standing.node_id
+        && !hear_member(core, id, request)
+    {
+        return Err(Refusal::Outdated);
     }
+    rejoining::record(core, request, standing.node_id).await;
     match request.step {
         RepairStep::Report => Ok(standing),
         RepairStep::Confirm => confirm(core, request).await,

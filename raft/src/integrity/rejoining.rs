@@ -1,29 +1,35 @@
 //! Keeps track of nodes in the middle of their repair, when they are not members.
 //!
-//! The membership says nothing of such a node, so the cluster would look complete without it. The node
-//! keeps calling, and each peer remembers that for the alarm and for `cluster remove`. It is remembered
-//! only in memory, until the node is back or an operator gives it up.
+//! The membership says nothing of such a node, so the cluster would look complete without it. Each peer
+//! remembers its calls for the alarm and for `cluster remove`, until it is back or an operator gives it
+//! up. That begins with its first call, because it may crash as soon as it has been removed.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::core::{Core, files};
+use crate::interface::plan::MembershipChange;
 use crate::interface::status::Rejoining;
-use crate::network::protocol::RepairRequest;
+use crate::membership::admin;
+use crate::network::protocol::{AdminRequest, RepairRequest};
 
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// Records the call of a damaged node that is not a member, if it has been one in this history.
-pub(super) fn record(core: &Core, request: &RepairRequest) {
-    let Some(old_id) = old_id(core, request) else { return };
-    let reason = request.damage.clone().map(|(_, reason)| reason).unwrap_or_default();
-    let node = Rejoining { old_id, name: request.name.clone(), peer: request.peer.clone(), reason };
-    core.health.rejoining.lock().insert(node.name.clone(), node);
+/// Records the call of a damaged node, unless it was never a member or has been given up. `member_id` is
+/// its id if it is still a member.
+pub(super) async fn record(core: &Arc<Core>, request: &RepairRequest, member_id: Option<u64>) {
+    let Some(old_id) = member_id.or(old_id(core, request)) else { return };
+    let Some((_, reason)) = request.damage.clone() else { return };
+    if member_id.is_none() && is_given_up(core, &request.name, old_id).await == Some(true) {
+        return;
+    }
+    let (name, peer) = (request.name.clone(), request.peer.clone());
+    core.memory.record_rejoining(Rejoining { old_id, name, peer, reason });
 }
 
 /// Returns the member id that the caller had. An id of another history says nothing about this one.
 pub(super) fn old_id(core: &Core, request: &RepairRequest) -> Option<u64> {
-    request.node_id.filter(|_| request.cluster == core.roster().cluster)
+    if request.cluster == core.roster().cluster { request.node_id } else { None }
 }
 
 /// Returns whether an operator has removed the node that had this member id before its repair, or `None`
@@ -37,17 +43,33 @@ pub(super) async fn is_given_up(core: &Arc<Core>, name: &str, old_id: u64) -> Op
     search.await.ok()?.ok()
 }
 
-/// Periodically forgets the nodes that have joined again, were replaced at their address, or were given up.
+/// Periodically forgets the nodes that need no repair any more, were replaced, or were given up.
 pub(crate) async fn forget_finished(core: Arc<Core>) {
     loop {
         core.next_period(PERIOD).await;
-        let all = core.health.rejoining.lock().clone();
-        for Rejoining { old_id, name, peer, .. } in all.into_values() {
-            let is_back =
-                core.membership().nodes().any(|(_, it)| it.name == name || it.peer == peer);
-            if is_back || is_given_up(&core, &name, old_id).await == Some(true) {
-                core.health.rejoining.lock().remove(&name);
+        for Rejoining { old_id, name, peer, .. } in core.memory.rejoining() {
+            let seen = core.membership();
+            let member = seen.nodes().find(|(_, it)| it.name == name || it.peer == peer);
+            let is_finished = match member {
+                Some((&id, _)) => id != old_id || core.memory.damage_of(id).is_none(),
+                None => is_given_up(&core, &name, old_id).await == Some(true),
+            };
+            if is_finished {
+                core.memory.forget_rejoining(&name);
             }
         }
+    }
+}
+
+/// Until its repair has finished, has this node removed again if an operator gave up its old member id.
+/// That request may have come just before the node joined, too late for its peers to turn it away.
+pub(crate) async fn leave_if_given_up(core: Arc<Core>, old_id: u64) {
+    while core.health.repair.lock().is_some() {
+        if is_given_up(&core, &core.options.name, old_id).await == Some(true) {
+            tracing::warn!("repair: leaving again, because an operator has removed this node");
+            let removal = AdminRequest::Change(MembershipChange::Remove(core.id()));
+            drop(admin::send_to_leader(&core, removal).await);
+        }
+        core.next_period(PERIOD).await;
     }
 }

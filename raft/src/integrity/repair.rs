@@ -5,7 +5,6 @@
 //! vote must never vote under that id again. No file is touched before a majority without this node
 //! has committed its removal, which proves that the others have every confirmed entry.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_storage::dir::{self, quarantine};
@@ -13,15 +12,14 @@ use firstcome_storage::inspect::LogFiles;
 use firstcome_storage::{DataDir, Error, codec};
 
 use super::calls::{self, Call, Unconfirmed};
-use super::{leave, rejoining};
+use super::leave;
 use crate::core::options::{JoinOptions, Options};
 use crate::core::{Core, files};
 use crate::format::stored::LogId;
 use crate::interface::fatal::{DamageKind, exit};
-use crate::interface::plan::MembershipChange;
 use crate::interface::result::StartError;
-use crate::membership::{admin, promotion};
-use crate::network::protocol::{AdminRequest, RepairStep, Request, Roster};
+use crate::membership::promotion;
+use crate::network::protocol::{RepairStep, Request, Roster};
 use crate::recovery::damage::{DamageRecord, Stage};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -109,12 +107,10 @@ pub(crate) async fn watch_joining(options: &Options, record: Option<&DamageRecor
 
 /// If the node is being repaired, waits until it has applied the log up to its own joining, or has
 /// failed. Buyers still reach its address, and must not be answered from an empty shop.
-pub(crate) async fn catch_up(core: &Arc<Core>) {
+pub(crate) async fn catch_up(core: &Core) {
     if core.health.repair.lock().is_none() {
         return;
     }
-    let record = DamageRecord::read(&*core.options.disk, &core.options.data_dir).ok().flatten();
-    let roster = record.map(|it| it.roster).unwrap_or_default();
     let has_joined = || {
         core.meta().is_ok_and(|it| it.stored_membership().nodes().any(|(id, _)| *id == core.id()))
     };
@@ -127,29 +123,14 @@ pub(crate) async fn catch_up(core: &Arc<Core>) {
     tokio::select! {
         biased;
         () = wait => {}
-        () = watch_copy(core, &roster) => {}
-    }
-    if let Some(old_id) = roster.node_id
-        && rejoining::is_given_up(core, &core.options.name, old_id).await == Some(true)
-    {
-        leave_again(core).await;
-    }
-}
-
-/// Has this node's new member id removed, because an operator gave the node up just before it joined.
-/// Returns once the node has heard of its removal, or has failed.
-async fn leave_again(core: &Arc<Core>) {
-    tracing::warn!("repair: leaving again, because an operator has removed this node meanwhile");
-    core.options.starting.waits_for("an operator has removed it, so it is leaving");
-    while core.fatal.first().is_none() {
-        let removal = AdminRequest::Change(MembershipChange::Remove(core.id()));
-        drop(admin::send_to_leader(core, removal).await);
-        tokio::time::sleep(RETRY_PAUSE).await;
+        () = watch_copy(core) => {}
     }
 }
 
 /// Says why the copy of the shop's data has not begun, whenever no leader sends it. Never returns.
-async fn watch_copy(core: &Core, roster: &Roster) {
+async fn watch_copy(core: &Core) {
+    let record = DamageRecord::read(&*core.options.disk, &core.options.data_dir).ok().flatten();
+    let members = record.map(|it| it.roster.members).unwrap_or_default();
     let mut has_warned = false;
     loop {
         tokio::time::sleep(COPY_CHECK_PERIOD).await;
@@ -160,7 +141,7 @@ async fn watch_copy(core: &Core, roster: &Roster) {
         }
         // Without a log this node knows no members, so it would never hear of its own removal. A
         // member that is called says so, which stops the node.
-        for (id, address) in roster.members.iter().filter(|(_, it)| it.name != core.options.name) {
+        for (id, address) in members.iter().filter(|(_, it)| it.name != core.options.name) {
             let member = core.pool.unshared(*id, &address.clone().into_raft());
             drop(member.call(Request::Clock, core.options.rpc_timeout).await);
         }

@@ -5,9 +5,13 @@
 //!
 //! The copies may be on a network disk that is slow or not mounted yet, and an empty mount point looks
 //! like a directory without backups. So the search is repeated for as long as the node runs.
+//!
+//! By then its log may have grown past the revisions that it lost, and it has saved later ones itself. Log
+//! time tells the two apart, because it never goes back. The node remembers the revision and the time at
+//! which it continued after each start. A state with a later revision and an earlier time was lost.
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, io};
 
@@ -16,11 +20,12 @@ use firstcome_storage::backup::Backup;
 use firstcome_storage::log_archive::Archive;
 use firstcome_storage::{Error, Identity};
 
-use super::leave;
+use super::{leave, positions};
 use crate::core::options::Options;
 use crate::core::{Core, files};
 use crate::interface::fatal::DamageKind;
 use crate::interface::mode::Mode;
+use crate::network::memory::LoneStart;
 
 /// How long the start waits for the first search.
 const SEARCH_TIME: Duration = Duration::from_secs(10);
@@ -28,13 +33,13 @@ const SEARCH_TIME: Duration = Duration::from_secs(10);
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(8);
 
-/// A backup, or the end of the log archive.
+/// A backup, or the end of a file of the log archive.
 struct SavedState {
     revision: u64,
     /// The log time at that revision, or a later time, in ms since 1970.
     time_ms: i64,
     /// What it is and where, for the alarm.
-    name: String,
+    name: Arc<str>,
 }
 
 /// The result of a search for this node's history in `backup.dir` and the log archive.
@@ -60,60 +65,46 @@ pub(crate) async fn check(core: &Arc<Core>) -> Result<(), Error> {
             "cannot compare this node's data with its backups yet, and will try again: {failure}"
         );
     }
-    let start = core.clearance.index_at_start;
-    close_if_any(core, found.iter().filter(|saved| saved.revision > start))
+    close_if_lost(core, &found)
 }
 
-/// Repeats the search until it closes the shop, or the node is no longer the only voter.
-///
-/// By then the node has saved later revisions itself, and its log may have grown past those that it
-/// lost. Log time tells the two apart: it never goes back, so whatever this process saves after its
-/// first command is at least as late as that command.
+/// Records this start, and repeats the search until it closes the shop. Does nothing more once the node
+/// is not the only voter.
 pub(crate) async fn keep_checking(core: Arc<Core>) {
-    let first_command = OnceLock::new();
-    let search_repeatedly = async {
-        let mut pause = PAUSE_MIN;
-        while !core.is_in(Mode::Stale) && applies(&core).await {
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(PAUSE_MAX);
-            let Search { found, .. } = search(&core).await;
-            // Another voter may have joined meanwhile, and be ahead of this one.
-            if !applies(&core).await {
-                return;
-            }
-            let last = core.log.last_index().unwrap_or(0).max(core.applied.get());
-            let is_lost = |saved: &&SavedState| match first_command.get() {
-                _ if saved.revision > last => true,
-                Some(&(revision, time_ms)) => saved.revision >= revision && saved.time_ms < time_ms,
-                None => false,
-            };
-            if let Err(error) = close_if_any(&core, found.iter().filter(is_lost)) {
-                core.fatal.set_storage(&error);
-            }
-        }
-    };
-    let note_first_command = async {
-        _ = first_command.set(wait_for_first_command(&core).await);
-        std::future::pending::<()>().await;
-    };
-    tokio::select! {
-        biased;
-        () = search_repeatedly => {}
-        () = note_first_command => {}
+    if applies(&core).await {
+        tokio::join!(record_start(&core), search_repeatedly(&core));
     }
 }
 
-/// Waits until this process has applied a command that was made after its start. Returns the applied
-/// revision, and the log time in ms.
-async fn wait_for_first_command(core: &Core) -> (u64, i64) {
-    let started_at = core.clock.now();
-    loop {
-        let applied = core.state.applied();
-        if applied.index() > core.clearance.index_at_start && applied.now >= started_at {
-            return (applied.index(), applied.now.get());
+async fn search_repeatedly(core: &Arc<Core>) {
+    let mut pause = PAUSE_MIN;
+    while !core.is_in(Mode::Stale) {
+        tokio::time::sleep(pause).await;
+        pause = (pause * 2).min(PAUSE_MAX);
+        let Search { found, .. } = search(core).await;
+        // Another voter may have joined meanwhile, and be ahead of this one.
+        if !applies(core).await {
+            return;
         }
-        core.applied.reached(applied.index() + 1).await;
+        if let Err(error) = close_if_lost(core, &found) {
+            core.fatal.set_storage(&error);
+        }
     }
+}
+
+/// Waits until this process has applied a command that was made after its start, and remembers where.
+async fn record_start(core: &Arc<Core>) {
+    let ended_at = core.clearance.index_at_start;
+    let started_at = core.clock.now();
+    let mut applied = core.state.applied();
+    while applied.index() <= ended_at || applied.now < started_at {
+        core.applied.reached(applied.index() + 1).await;
+        applied = core.state.applied();
+    }
+    let start = LoneStart { ended_at, revision: applied.index(), time_ms: applied.now.get() };
+    core.memory.record_lone_start(start);
+    // If this fails, the periodic save tries again and warns.
+    drop(positions::save(core).await);
 }
 
 /// Returns whether this node is the only voter, and has a place to search.
@@ -128,12 +119,23 @@ async fn applies(core: &Core) -> bool {
     voters.await.is_ok_and(|voters| voters == [core.id()])
 }
 
-/// Closes the shop and records that, if there is any state that this node has lost.
-fn close_if_any<'s>(core: &Core, lost: impl Iterator<Item = &'s SavedState>) -> Result<(), Error> {
-    let Some(SavedState { revision, name, .. }) = lost.max_by_key(|it| it.revision) else {
+/// Closes the shop and records that, if this node has lost any of these states.
+fn close_if_lost(core: &Core, found: &[SavedState]) -> Result<(), Error> {
+    let last = core.log.last_index().unwrap_or(0).max(core.applied.get());
+    let starts = core.memory.lone_starts();
+    let lost_at = |saved: &SavedState| {
+        if saved.revision > last {
+            return Some(core.clearance.index_at_start);
+        }
+        let skips = |it: &&LoneStart| saved.revision >= it.revision && saved.time_ms < it.time_ms;
+        starts.iter().find(skips).map(|start| start.ended_at)
+    };
+    let missing = found.iter().filter_map(|saved| Some((saved, lost_at(saved)?)));
+    let Some((SavedState { revision, name, .. }, start)) =
+        missing.max_by_key(|(it, _)| it.revision)
+    else {
         return Ok(());
     };
-    let start = core.clearance.index_at_start;
     let why = format!(
         "the shop is closed, because its data ended at revision {start} when it started, but {name} \
          has revision {revision}"
@@ -158,8 +160,8 @@ async fn search(core: &Arc<Core>) -> Search {
             }
         }
         if !archive.dir.is_empty() {
-            match end_of_archive(&archive.dir, &core.identity) {
-                Ok(end) => search.found.extend(end),
+            match archive_files(&archive.dir, &core.identity) {
+                Ok(files) => search.found.extend(files),
                 Err(error) => search.failures.push(error.to_string()),
             }
         }
@@ -179,18 +181,22 @@ fn backups(dir: &str, own: &Identity) -> io::Result<Vec<SavedState>> {
         let Ok(backup) = Backup::open(&file, None) else { continue };
         let head = backup.head();
         if head.cluster_uuid == own.cluster_uuid && head.incarnation == own.incarnation {
-            let name = format!("the backup {}", file.display());
+            let name = format!("the backup {}", file.display()).into();
             found.push(SavedState { revision: head.revision, time_ms: head.log_time_ms, name });
         }
     }
     Ok(found)
 }
 
-/// Returns the end of this node's history in the log archive, or `None` if it has none of it.
-fn end_of_archive(dir: &str, own: &Identity) -> Result<Option<SavedState>, Error> {
+/// Lists the files of this node's history in the log archive. Its end alone would not do, because the node
+/// may have added files behind those of the entries that it lost.
+fn archive_files(dir: &str, own: &Identity) -> Result<Vec<SavedState>, Error> {
     let archive = Archive::open(Path::new(dir), &own.cluster_uuid, own.incarnation, None)?;
-    let Some(archive) = archive else { return Ok(None) };
-    let end = archive.last_revision().zip(archive.newest());
-    let name = format!("the log archive {dir}");
-    Ok(end.map(|(revision, time)| SavedState { revision, time_ms: time.get(), name }))
+    let name: Arc<str> = format!("the log archive {dir}").into();
+    let files = archive.iter().flat_map(Archive::file_names).map(|file| SavedState {
+        revision: *file.revisions.end(),
+        time_ms: file.time.get(),
+        name: Arc::clone(&name),
+    });
+    Ok(files.collect())
 }

@@ -295,7 +295,7 @@ pub struct ClusterStatus {
 }
 
 /// A node in the middle of its repair, between the removal of its old member id and its joining.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rejoining {
     /// The member id that it had.
     pub old_id: u64,

@@ -227,7 +227,7 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let ready =
         members.iter().filter(|m| m.is_reachable() && !m.is_unready()).map(|m| m.id).collect();
     let halves = seen.membership().get_joint_config();
-    let rejoining = core.health.rejoining.lock().clone().into_values();
+    let rejoining = core.memory.rejoining().into_iter();
     let rejoining = rejoining.filter(|it| seen.nodes().all(|(_, node)| node.name != it.name));
     ClusterStatus {
         cluster_uuid: core.identity.cluster_uuid.clone(),

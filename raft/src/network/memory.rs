@@ -19,11 +19,15 @@ use serde::{Deserialize, Serialize};
 use crate::format::stored::{LogId, Vote};
 use crate::format::types;
 use crate::interface::fatal::{DamageKind, FatalErrorSlot};
+use crate::interface::status::Rejoining;
 use crate::network::protocol::{Position, Recollection, Roster};
 use crate::store::applied::AppliedIndex;
 use crate::store::state_machine::meta_of;
 
 pub(crate) const FILE: &str = "peers.json";
+
+/// How many starts of a lone voter are remembered.
+const LONE_STARTS_MAX: usize = 100;
 
 /// The content of [`FILE`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -36,6 +40,23 @@ pub(crate) struct Remembered {
     /// Why members have left, as they said themselves.
     damage: BTreeMap<u64, (DamageKind, String)>,
     leader_starts: Vec<LogId>,
+    /// See [`crate::integrity::rejoining`]. The key is the node's name.
+    #[serde(default)]
+    rejoining: BTreeMap<String, Rejoining>,
+    /// The latest starts of this node as the only voter, the oldest first.
+    #[serde(default)]
+    lone_starts: Vec<LoneStart>,
+}
+
+/// The point at which the only voter continued its log after a start. See [`crate::integrity::stale`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct LoneStart {
+    /// The revision at which its log had ended.
+    pub(crate) ended_at: u64,
+    /// The revision of its first command after that, or a later one.
+    pub(crate) revision: u64,
+    /// The log time at that revision, in ms since 1970.
+    pub(crate) time_ms: i64,
 }
 
 impl Remembered {
@@ -119,6 +140,30 @@ impl PeerMemory {
 
     pub(crate) fn damage_of(&self, id: u64) -> Option<(DamageKind, String)> {
         self.remembered.lock().damage.get(&id).cloned()
+    }
+
+    pub(crate) fn rejoining(&self) -> Vec<Rejoining> {
+        self.remembered.lock().rejoining.values().cloned().collect()
+    }
+
+    pub(crate) fn record_rejoining(&self, node: Rejoining) {
+        self.remembered.lock().rejoining.insert(node.name.clone(), node);
+    }
+
+    pub(crate) fn forget_rejoining(&self, name: &str) {
+        self.remembered.lock().rejoining.remove(name);
+    }
+
+    pub(crate) fn lone_starts(&self) -> Vec<LoneStart> {
+        self.remembered.lock().lone_starts.clone()
+    }
+
+    pub(crate) fn record_lone_start(&self, start: LoneStart) {
+        let starts = &mut self.remembered.lock().lone_starts;
+        if starts.len() >= LONE_STARTS_MAX {
+            starts.remove(0);
+        }
+        starts.push(start);
     }
 
     fn leader_starts(&self) -> Vec<LogId> {

@@ -248,6 +248,7 @@ impl Node {
         core.health.disk.lock().repairs =
             (!core.options.peer_keys.has_certificate()).then_some(core.options.repair);
         scrub::report_repairs(&core);
+        let old_id = damage.as_ref().and_then(|record| record.roster.node_id);
         match damage {
             Some(record) if record.kind == DamageKind::Stale => {
                 core.health.set_stale(record.reason);
@@ -291,6 +292,9 @@ impl Node {
         let joins_as_voter = core.options.join.as_ref().is_some_and(|join| !join.as_learner);
         if joins_as_voter || core.health.awaits_vote() {
             tasks.push(tokio::spawn(promotion::become_voter(Arc::clone(&core))));
+        }
+        if let Some(old_id) = old_id {
+            tasks.push(tokio::spawn(rejoining::leave_if_given_up(Arc::clone(&core), old_id)));
         }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));

@@ -219,6 +219,25 @@ async fn a_lone_node_closes_when_its_backups_are_mounted_late_even_if_its_log_ha
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_node_that_has_passed_its_backups_closes_when_it_restarts_with_them() {
+    let (mut cluster, file) = lone_node_with_a_later_backup().await;
+    cluster.stop(0).await;
+    let lost = fs::read(&file).unwrap();
+    fs::remove_file(&file).unwrap();
+    cluster.start_from_disk_snapshot(0).await;
+    sell(&cluster.node(0), 10..30).await;
+    fs::write(file.with_file_name("own.backup"), backup_of(&cluster.node(0)).await).unwrap();
+    cluster.stop(0).await;
+    cluster.restart(0).await;
+    sell(&cluster.node(0), 30..31).await;
+    cluster.stop(0).await;
+
+    fs::write(&file, lost).unwrap();
+    cluster.restart(0).await;
+    assert!(cluster.node(0).is_in(Mode::Stale));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_that_finds_the_log_overwritten_is_not_confirmed() {
     let cluster = Cluster::start(1, |_| ()).await;
     let node = cluster.node(0);

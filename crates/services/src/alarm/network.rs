@@ -19,7 +19,10 @@ pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
 
 /// Returns an alarm text if the member is down, and may simply be started.
 pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
-    silence(cluster, member).filter(|_| damage_warning(cluster, member).is_none())
+    if damage_warning(cluster, member).is_some() {
+        return None;
+    }
+    silence(cluster, member)
 }
 
 /// Returns an alarm text if the member seems to be down, and damaged data is the likely cause.

@@ -131,6 +131,11 @@ impl Archive {
         &self.successors
     }
 
+    /// Returns the names of all files of this history, in no particular order.
+    pub fn file_names(&self) -> impl Iterator<Item = &FileName> {
+        self.folders.iter().flatten().map(|file| &file.name)
+    }
+
     /// The log time of the newest file.
     pub fn newest(&self) -> Option<Millis> {
         self.folders.iter().filter_map(|files| Some(files.last()?.name.time)).max()
