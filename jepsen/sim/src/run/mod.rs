@@ -525,7 +525,7 @@ impl Run {
         self.inspected += 1;
     }
 
-    fn judge(&self, dir: &Path) -> anyhow::Result<()> {
+    fn judge(&mut self, dir: &Path) -> anyhow::Result<()> {
         let seconds = self.config.chaos.as_secs();
         let test = json!({
             "workload": self.config.workload.name(), "nemesis": "none", "seconds": seconds,
