@@ -98,6 +98,8 @@ async function winPayAndWithdraw(world, page, language, see) {
   await until("the start page has it", async () => (await (await page.goto("/")).text()).includes(sale.id));
   await see("start");
   await enter(world, page, sale, `${language}@example.com`, see);
+  // This mail is dropped if the draw happens first.
+  await until("the receipt", () => cluster.mails().some((mail) => mail.includes('filename="receipt.json"')));
   await cluster.api("POST admin/test-clock/advances", { seconds: 601 });
   await until("it is won", async () => (await (await page.reload()).text()).includes("won win"));
   await see("won");
@@ -186,7 +188,6 @@ run(async () => {
     await aCartTellsTheTruth(world, page, see);
     if (language !== "de") continue;
     await until("the last mail", () => cluster.mails().some((mail) => textOf(mail).includes("wie gewünscht storniert")));
-    assert(cluster.mails().some((mail) => mail.includes('filename="receipt.json"')));
     for (const mail of cluster.mails()) assert.doesNotMatch(textOf(mail).replace(/http\S+/g, ""), ENGLISH);
   }
   await anotherSiteShowsTheSale(world);
