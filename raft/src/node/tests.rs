@@ -213,13 +213,14 @@ async fn a_leader_whose_disk_is_almost_full_hands_over() {
     idle.abort();
 }
 
-/// Answers early with "sold out" once its flag is set.
-struct SoldOut(Arc<AtomicBool>);
+/// Answers early with "sold out" once its flag is set, and takes this long for each answer.
+struct SoldOut(Arc<AtomicBool>, Duration);
 
 const SOLD_OUT: Outcome = Outcome::Refused(Refusal::SaleClosed { closes_at: None });
 
 impl Application for SoldOut {
     fn answer_early(&self, _: &Command, _: &ReadView, _: Option<Millis>) -> Option<EarlyAnswer> {
+        std::thread::sleep(self.1);
         self.0.load(Ordering::Relaxed).then_some(EarlyAnswer::FromRecent(SOLD_OUT))
     }
 
@@ -240,6 +241,24 @@ impl Application for SoldOut {
     }
 }
 
+/// Story: on an overloaded node, the confirmed rows were too old by the time that a loser's task ran again.
+/// Thousands of losers then went into the log, and got 503 or 504.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_slow_node_still_answers_early() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut options = Options::new("n1", folder.path().join("n1"));
+    options.bootstrap = true;
+    let sold_out = Arc::<AtomicBool>::default();
+    let slow = SoldOut(Arc::clone(&sold_out), Duration::from_millis(250));
+    let node = Node::start(options, slow).await.unwrap();
+    decides(&node).await;
+    sold_out.store(true, Ordering::Relaxed);
+    let click = Command::by_node(Action::OrderConfirm(OrderConfirm { id: OrderId::new(1) }));
+    let reply = node.propose(click).await.unwrap();
+    assert!(reply.early, "{reply:?}");
+    node.shutdown().await;
+}
+
 /// Story: a buyer whose connection broke asked again with the same key, and was told "sold out"
 /// while the first copy was on its way to the last unit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -248,7 +267,7 @@ async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;
     let sold_out = Arc::<AtomicBool>::default();
-    let node = Node::start(options, SoldOut(Arc::clone(&sold_out))).await.unwrap();
+    let node = Node::start(options, SoldOut(Arc::clone(&sold_out), Duration::ZERO)).await.unwrap();
     decides(&node).await;
     let keyed = |n: u8| Command {
         actor: Actor::User { id: UserId::new(1), role: Role::Customer },

@@ -349,23 +349,17 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
         .flatten()
     };
     // Taken before the rows are read: they are at least as new as this.
-    let mut known_at = core.read_queue.fresh_since();
+    let known_at = core.read_queue.fresh_since();
     let mut found = answer()?;
-    let is_fresh = |at: Option<Instant>| {
-        armed(Bug::EarlyRefusalTooOld) || at.is_some_and(|at| at.elapsed() < EARLY_AGE_MAX)
-    };
-    let needs_current = matches!(found.0, EarlyAnswer::FromCurrent(_));
-    if needs_current || !is_fresh(known_at) {
+    let is_fresh =
+        armed(Bug::EarlyRefusalTooOld) || known_at.is_some_and(|at| at.elapsed() < EARLY_AGE_MAX);
+    if !is_fresh || matches!(found.0, EarlyAnswer::FromCurrent(_)) {
+        // The read index is requested after the command has arrived. So the next answer is linearizable,
+        // however long a busy node takes to get to it.
         crate::read_index::linearize(core).await.ok()?;
-        known_at = core.read_queue.fresh_since();
         found = answer()?;
     }
-    let (outcome, applied) = match found {
-        // These rows were read after a read index that was requested after the command arrived.
-        (EarlyAnswer::FromCurrent(outcome), applied) => (outcome, applied),
-        (EarlyAnswer::FromRecent(outcome), applied) if is_fresh(known_at) => (outcome, applied),
-        (EarlyAnswer::FromRecent(_), _) => return None,
-    };
+    let (EarlyAnswer::FromCurrent(outcome) | EarlyAnswer::FromRecent(outcome), applied) = found;
     core.counters.early.inc();
     Some(early_reply(outcome, &applied))
 }

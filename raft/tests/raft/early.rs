@@ -1,4 +1,4 @@
-//! Early refusals: answered from rows that were current at most 200 ms ago, or not at all.
+//! Early refusals: answered from rows that were current at most 200 ms before the command, or not at all.
 
 use std::time::{Duration, Instant};
 
@@ -93,7 +93,7 @@ async fn what_was_just_created_is_never_not_found() {
 /// Story: rows counted as fresh from the moment the leader's answer arrived, however long it had
 /// been on the way; what was sold in the meantime was not seen.
 #[test]
-fn an_answer_that_took_longer_than_200_ms_makes_no_early_refusal() {
+fn a_slow_confirmation_serves_its_own_refusal_but_no_later_one() {
     let runtime =
         || Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
     let nodes: Vec<Runtime> = (0..3).map(|_| runtime()).collect();
@@ -111,7 +111,7 @@ fn an_answer_that_took_longer_than_200_ms_makes_no_early_refusal() {
         let asked = (leader + 1) % 3;
         let mut buyer = 1000;
         let mut slow_rounds = 0;
-        while slow_rounds < 3 {
+        for _ in 0..20 {
             refused_early(&cluster, asked, &mut buyer).await;
             let (standing, stands) = oneshot::channel();
             let pause = handles[leader].spawn(async move {
@@ -122,21 +122,22 @@ fn an_answer_that_took_longer_than_200_ms_makes_no_early_refusal() {
             });
             stands.await.expect("the leader stands still");
             // What was fresh before the pause is not any more.
-            let asks = async {
-                tokio::time::sleep(AGE_MAX).await;
-                let since = Instant::now();
-                (since, cluster.node(asked).propose(order(buyer + 1_000_000)).await)
-            };
-            let (since, reply) = asks.await;
+            tokio::time::sleep(AGE_MAX).await;
+            let node = cluster.node(asked);
+            let reply = node.propose(order(buyer + 1_000_000)).await.expect("an outcome");
+            let answered = Instant::now();
             let resumed = pause.await.expect("the leader goes on");
-            let reply = reply.expect("an outcome");
             assert!(matches!(reply.outcome, Outcome::Refused(Refusal::SoldOut { .. })));
+            assert!(reply.early && answered >= resumed, "it waits for the leader alone");
             // A test machine that stalls may ask too late to meet the pause: another round.
-            if resumed.saturating_duration_since(since) > AGE_MAX {
+            if !node.is_current_since(resumed.checked_sub(AGE_MAX).expect("a past instant")) {
                 slow_rounds += 1;
-                assert!(!reply.early, "refused from rows that are older than {AGE_MAX:?}");
+            }
+            if slow_rounds == 3 {
+                break;
             }
         }
+        assert_eq!(slow_rounds, 3, "the rows count as fresh from the end of their confirmation");
         for node in cluster.running() {
             node.shutdown().await;
         }
