@@ -1,4 +1,4 @@
-//! `firstcome bench`: a draw, real buyers and payments, each at a small size.
+//! `firstcome bench`: a draw, real buyers, payments and an opening, each at a small size.
 
 use std::process::Output;
 
@@ -57,4 +57,46 @@ fn buyers_who_are_used_up_before_they_are_measured_give_no_figure() {
         assert_eq!(code(&output), 64);
         assert!(stderr(&output).contains(advice), "{}", stderr(&output));
     }
+}
+
+fn opening(flags: &str) -> Output {
+    let here = tempfile::tempdir().expect("a directory");
+    let command = format!("bench opening --json --wait 0s --within 1s {flags}");
+    run(here.path(), &command.split_whitespace().collect::<Vec<_>>())
+}
+
+#[test]
+fn every_buyer_of_an_opening_gets_a_true_answer_although_the_leader_dies() {
+    let output = opening("--buyers 60 --connected 30 --units 4 --variants 2 --kill-leader");
+    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+    let report: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
+    assert_eq!(report["answers"], json!({ "303": 4, "409 sold_out": 56 }));
+    assert_eq!([&report["paid"], &report["ledger"]["sold"]], [4, 4]);
+    assert!(report["elections"].as_u64() > Some(0), "{report}");
+}
+
+#[test]
+fn an_opening_may_have_more_variants_than_an_admin_can_create_at_once() {
+    let output = opening("--buyers 4 --units 25 --variants 25 --nodes 1");
+    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+}
+
+#[test]
+fn an_opening_that_cannot_work_is_refused_before_any_node_starts() {
+    for (flags, message) in [
+        ("--buyers 5 --connected 6", "must not be more than --buyers"),
+        ("--units 5 --variants 2", "a multiple of --variants"),
+        ("--nodes 1 --kill-leader", "at least 3 nodes"),
+        ("--program missing", "--program missing"),
+    ] {
+        let output = opening(flags);
+        let printed = stdout(&output) + &stderr(&output);
+        assert!(code(&output) == 64 && printed.contains(message), "{flags}: {printed}");
+    }
+}
+
+#[test]
+fn an_opening_with_a_wrong_setting_is_no_bug() {
+    let output = opening("--nodes 1 --set foo.bar=1");
+    assert_eq!(code(&output), 78, "{}", stderr(&output));
 }

@@ -9,7 +9,7 @@
 //! - `audit`: the checks of units, orders, money and state hashes after a run
 //! - `demo`: one sale, a killed leader, and a verdict on units and money
 //! - `rehearse`: a whole drop, with stand-ins for the payment provider and the mail server
-//! - `bench`: purchases per second, and an audit afterwards
+//! - `bench`: purchases per second or a whole opening, and an audit afterwards
 
 #![expect(missing_docs, reason = "only `cli` uses it, and most fields are its flags")]
 #![expect(
@@ -24,10 +24,12 @@ pub mod rehearse;
 mod audit;
 mod connection;
 mod draw;
+mod html;
 mod label;
 mod latency;
 pub mod local_cluster;
 mod nodes;
 mod purchase;
 mod requests;
+mod usage;
 mod user;

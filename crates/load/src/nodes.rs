@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsConnector;
 
 use crate::connection::{self, Connection, Post};
 use crate::label::label;
@@ -47,8 +48,10 @@ const FAILOVER: RetryPolicy = RetryPolicy {
 
 /// The pool. Clients are numbered, and client `n` belongs to node `n` modulo the number of nodes.
 pub(crate) struct Nodes {
-    nodes: Vec<Node>,
+    all: Vec<Node>,
     policy: RetryPolicy,
+    /// Encrypts new connections, if the nodes speak TLS.
+    pub(crate) tls: Option<TlsConnector>,
 }
 
 struct Node {
@@ -104,7 +107,7 @@ impl Nodes {
             permits: Semaphore::new(connections.div_ceil(addresses.len())),
             idle: RefCell::default(),
         };
-        Self { nodes: addresses.iter().map(node).collect(), policy: SAME_NODE }
+        Self { all: addresses.iter().map(node).collect(), policy: SAME_NODE, tls: None }
     }
 
     /// Creates a pool without a connection limit, whose clients retry on the next node, so they
@@ -173,7 +176,7 @@ impl Nodes {
         request: &[u8],
         read: impl FnOnce(&connection::Response<'_>) -> T,
     ) -> Result<T, &'static str> {
-        let node = &self.nodes[client % self.nodes.len()];
+        let node = &self.all[client % self.all.len()];
         let _permit = node.permits.acquire().await;
         let idle = node.idle.borrow_mut().pop();
         let mut connection = match idle.filter(|(_, since)| since.elapsed() < IDLE_MAX) {
@@ -191,8 +194,8 @@ impl Nodes {
 
     /// Opens a new connection to the client's node, outside the pool.
     pub(crate) async fn connect(&self, client: usize) -> Result<Connection, &'static str> {
-        let node = &self.nodes[client % self.nodes.len()];
-        Connection::open(&node.address, self.policy.attempt_limit)
+        let node = &self.all[client % self.all.len()];
+        Connection::open_with(&node.address, self.tls.as_ref(), self.policy.attempt_limit)
             .await
             .map_err(|_| "cannot connect")
     }

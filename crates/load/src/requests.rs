@@ -6,7 +6,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
 use firstcome_api_types::product::NewProduct;
-use firstcome_api_types::sale::{DisclosureBody, NewSale};
+use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::settings::SettingsChange;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::rfc3339;
@@ -73,6 +73,36 @@ pub(super) async fn create_sale(
     let product_id = create_product(admin, product).await?;
     let sale = NewSale { waitlist, ..sale(product_id, product.stock, title, pay_within)? };
     Ok(admin.retry(op::create_sale(&sale)).await?.id)
+}
+
+/// Creates a product with `units` in stock, or with that many in each of its `sizes` if it has any. Returns
+/// the request for a sale of all of them.
+pub(super) async fn stock_sale(
+    admin: &Client,
+    mut product: NewProduct,
+    sizes: usize,
+    units: u64,
+    pay_within: Duration,
+) -> anyhow::Result<NewSale> {
+    product.stock = if sizes == 0 { units } else { 0 };
+    let parent_id = create_product(admin, &product).await?;
+    let mut variants = Vec::new();
+    for size in 1..=sizes {
+        let variant = NewProduct {
+            parent_id: Some(parent_id.clone()),
+            options: Some([("Size".to_owned(), size.to_string())].into()),
+            stock: units,
+            ..NewProduct::default()
+        };
+        let product_id = create_product(admin, &variant).await?;
+        variants.push(NewSaleVariant { product_id, units, price: None });
+    }
+    let mut sale = sale(parent_id, units, "Bench", Some(pay_within))?;
+    if sizes > 0 {
+        sale.units = None;
+        sale.variants = Some(variants);
+    }
+    Ok(sale)
 }
 
 /// Creates a product or a variant. Returns its id.

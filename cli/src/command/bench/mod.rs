@@ -1,6 +1,7 @@
 //! `firstcome bench`: measures purchases per second of one sale, then checks every unit.
 
 mod disk;
+mod opening;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -23,6 +24,7 @@ Examples:
   firstcome bench --nodes 1 --ceiling          also measures the node's HTTP ceiling
   firstcome bench --tls                        over https; compare it with a run without
   firstcome bench --rate 2000                  open loop: 2000 requests per second, regardless of responses
+  firstcome bench opening --buyers 100000      a crowd of browsers, one click each
   firstcome bench disk --data-dir data/n1      is this disk fast enough for a node?
   firstcome bench --variants 10                a sale over 10 variants; compare it with a run without
   firstcome bench --draw 1000000               entries against purchases, then the draw and its verifier
@@ -130,6 +132,11 @@ pub(crate) struct Args {
 enum Part {
     /// Measure how long a disk takes to make a write durable.
     Disk(disk::Args),
+    /// Measure a whole opening: many browsers, one click each, and a few units.
+    Opening(opening::Args),
+    /// Run browsers for `bench opening`, which starts this itself.
+    #[command(hide = true)]
+    Crowd,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -143,8 +150,11 @@ enum Nodes {
 }
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
-    if let Some(Part::Disk(args)) = &args.part {
-        return disk::run(args, json);
+    match args.part {
+        Some(Part::Disk(args)) => return disk::run(&args, json),
+        Some(Part::Opening(args)) => return opening::run(args, json).await,
+        Some(Part::Crowd) => return bench::opening::crowd::run().await,
+        None => {}
     }
     if args.real_buyers.is_some() && args.readers > 0 && (args.abuse || args.read_path.len() > 1) {
         let message =

@@ -1,6 +1,7 @@
 //! Real buyers: accounts with a random id, a saved address and a session, made before the load.
 
 use std::cell::{Cell, RefCell};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::bench::BenchAccountBody;
@@ -28,7 +29,6 @@ const ACCOUNT_LIMIT: Duration = Duration::from_secs(30);
 /// Creates `count` accounts through all nodes, and returns them in random order.
 pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<BenchAccountBody>> {
     requests::lengthen_tokens(&target.admin(0)?).await?;
-    let admin = target.keys.mint(fresh_user(), Role::Admin, TOKEN_SECONDS);
     let address = json!({
         "recipient": "Ann Lee", "phone": "010-1234-5678", "country": "KR", "postcode": "04524",
         "region": "Seoul", "city": "Jung-gu", "line1": "110 Sejong-daero", "line2": "3rd floor",
@@ -37,10 +37,15 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
     let style = ProgressStyle::with_template("accounts {wide_bar} {pos} of {len}")?;
     let bar = ProgressBar::new(count).with_style(style);
     let (begun, accounts) = (Cell::new(0), RefCell::new(Vec::new()));
-    let nodes = Nodes::with_failover(&target.addresses);
+    let mut nodes = Nodes::with_failover(&target.addresses);
+    if let Some(tls) = target.tls() {
+        nodes.tls = Some(Arc::new(tls.config(true)?).into());
+    }
     let connection = async |number: usize| {
-        let staff = User { nodes: &nodes, number, token: Some(&admin) };
         while begun.replace(begun.get() + 1) < count {
+            // One admin alone would exceed the rate limit of an account.
+            let admin = target.keys.mint(fresh_user(), Role::Admin, TOKEN_SECONDS);
+            let staff = User { nodes: &nodes, number, token: Some(&admin) };
             let deadline = Instant::now() + ACCOUNT_LIMIT;
             let account = staff.post_until(&post, "unused", deadline).await.and_then(Response::ok);
             accounts.borrow_mut().push(account.map_err(|reason| {

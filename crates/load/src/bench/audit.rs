@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use firstcome_api_types::op;
 use serde_json::{Value, json};
 
-use super::round::Round;
 use super::target::Target;
 use crate::audit::hashes::Hashes;
 use crate::audit::orders::{Order, PerBuyer};
@@ -27,14 +26,21 @@ pub(super) struct Audit {
     pub(super) violations: Vec<String>,
 }
 
-/// Runs the audit; `extra` orders were placed outside the load. If orders `expire`, some units are free
-/// again.
+/// What the load knows of its orders.
+#[derive(Clone, Copy)]
+pub(super) struct Orders {
+    pub(super) acknowledged: u64,
+    /// Requests without a definite response, which may have been executed.
+    pub(super) unknown: u64,
+    /// Whether the time to pay has passed for some orders, so that their units are free again.
+    pub(super) may_expire: bool,
+}
+
+/// Compares the stock and the orders of `sales` with what the load knows.
 pub(super) async fn run(
     target: &Target,
     sales: &[String],
-    rounds: &[Round],
-    extra: u64,
-    expire: bool,
+    orders: Orders,
 ) -> anyhow::Result<Audit> {
     let admin = target.admin(0)?;
     let deadline = Instant::now() + READ_BACK_LIMIT;
@@ -48,14 +54,11 @@ pub(super) async fn run(
         orders_checked += checked;
         per_buyer_max = per_buyer_max.max(per_buyer);
     }
-    let bought = rounds.iter().map(|round| round.purchases.answered("201"));
-    let acknowledged = bought.sum::<u64>() + extra;
-    // A request without a definite response may have been executed.
-    let lost = rounds.iter().map(|round| round.purchases.lost + round.purchases.unknown()).sum();
+    let Orders { acknowledged, unknown: lost, may_expire } = orders;
     let hashes_equal = Hashes::read(&target.admin(0)?).await?.are_equal();
     let mut violations = Vec::new();
     let taken = sold + held;
-    let fewest = if expire { 0 } else { acknowledged };
+    let fewest = if may_expire { 0 } else { acknowledged };
     if !(fewest..=acknowledged + lost).contains(&taken) {
         violations.push(format!(
             "{taken} units taken, {acknowledged} orders acknowledged, {lost} unknown"

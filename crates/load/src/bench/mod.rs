@@ -6,6 +6,7 @@
 //! worse, and `round` measures purchases once beside each of these. Compare ratios within one run.
 //! `accounts` makes real buyers, and `paying` pays for their orders.
 //! `draw` measures the entries of a draw with the same clients, and what follows them.
+//! `opening` measures the opposite of all this: many connections, and one click on each.
 
 mod abuse;
 mod accounts;
@@ -13,6 +14,7 @@ mod audit;
 mod catalogue;
 mod draw;
 mod measured;
+pub mod opening;
 mod paying;
 mod phase;
 mod plan;
@@ -30,7 +32,7 @@ use std::time::Instant;
 use firstcome_api_types::op;
 use firstcome_api_types::order::NewOrder;
 use firstcome_api_types::product::NewProduct;
-use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
+use firstcome_api_types::sale::SaleBody;
 use firstcome_domain::{AddressId, Role};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::LocalSet;
@@ -40,6 +42,7 @@ pub use self::plan::{Abuse, Beside, Plan, Through};
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
+use self::audit::Orders;
 use self::phase::Load;
 use self::target::{ADMIN_LIMIT, Target};
 use self::tokens::Tokens;
@@ -48,15 +51,23 @@ use crate::{purchase, requests};
 /// More units than any run can sell.
 const UNITS: u64 = 1_000_000_000;
 
-/// Runs the benchmark. Ctrl-C or SIGTERM ends it with an error, and stops the nodes that it
-/// started.
+/// Runs the benchmark.
 pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
+    until_interrupted(Box::pin(measure(&plan))).await
+}
+
+/// Runs a measurement. Ctrl-C or SIGTERM ends it with an error, and stops the nodes that it started.
+async fn until_interrupted(
+    measurement: impl Future<Output = anyhow::Result<Exit>>,
+) -> anyhow::Result<Exit> {
     let mut terminate = signal(SignalKind::terminate())?;
+    let mut hangup = signal(SignalKind::hangup())?;
     let local = LocalSet::new();
     tokio::select! {
-        done = local.run_until(Box::pin(measure(&plan))) => done,
+        done = local.run_until(measurement) => done,
         _ = tokio::signal::ctrl_c() => Err(ExitError::new(Exit::Refused, "interrupted").into()),
         _ = terminate.recv() => Err(ExitError::new(Exit::Refused, "terminated").into()),
+        _ = hangup.recv() => Err(ExitError::new(Exit::Refused, "the terminal was closed").into()),
     }
 }
 
@@ -121,8 +132,13 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         return Err(ExitError::new(Exit::Usage, message).into());
     }
     let extra = if plan.sold_out { offers.len() as u64 } else { 0 };
-    let expire = since.elapsed() > plan.pay_within;
-    let mut audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
+    let purchases = || rounds.iter().map(|round| &round.purchases);
+    let orders = Orders {
+        acknowledged: extra + purchases().map(|it| it.answered("201")).sum::<u64>(),
+        unknown: purchases().map(|it| it.lost + it.unknown()).sum(),
+        may_expire: since.elapsed() > plan.pay_within,
+    };
+    let mut audit = audit::run(&target, &sales, orders).await?;
     let wanted = if plan.sold_out { "409 sold_out" } else { "201" };
     let nodes = target.addresses.len();
     // The nodes of the draw get the machine to themselves.
@@ -140,25 +156,9 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
 async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
     let admin = target.admin(0)?;
     let units = if plan.sold_out { 1 } else { UNITS };
-    let own_units = if plan.variants == 0 { units } else { 0 };
-    let product = requests::product("Bench", "Load test.", (15000, "KRW"), own_units);
+    let product = requests::product("Bench", "Load test.", (15000, "KRW"), 0);
     let product = NewProduct { no_shipping: plan.real_buyers.is_none(), ..product };
-    let parent_id = requests::create_product(&admin, &product).await?;
-    let mut variants = Vec::new();
-    for size in 1..=plan.variants {
-        let variant = NewProduct {
-            parent_id: Some(parent_id.clone()),
-            options: Some([("Size".to_owned(), size.to_string())].into()),
-            stock: units,
-            ..NewProduct::default()
-        };
-        let product_id = requests::create_product(&admin, &variant).await?;
-        variants.push(NewSaleVariant { product_id, units, price: None });
-    }
-    let mut sale = requests::sale(parent_id, units, "Bench", Some(plan.pay_within))?;
-    if !variants.is_empty() {
-        (sale.units, sale.variants) = (None, Some(variants));
-    }
+    let sale = requests::stock_sale(&admin, product, plan.variants, units, plan.pay_within).await?;
     admin.retry(op::create_sale(&sale)).await
 }
 

@@ -121,7 +121,7 @@ fn ratio(part: f64, whole: f64) -> Option<f64> {
 }
 
 /// Cores, kernel and architecture, without which the numbers mean little.
-fn machine() -> Value {
+pub(super) fn machine() -> Value {
     let cores = std::thread::available_parallelism().map_or(0, usize::from);
     let kernel = std::fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
     json!({"cores": cores, "kernel": kernel.trim(), "arch": std::env::consts::ARCH})

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context as _;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_secrets::keys::Keys;
@@ -79,6 +80,11 @@ impl Target {
         };
         let addresses = plan.urls.iter().map(address).collect::<Result<_, _>>()?;
         Ok(Self { addresses, keys: Arc::new(keys), own: None })
+    }
+
+    /// Returns the cluster that the benchmark has started, and fails for a running one.
+    pub(super) fn cluster(&self) -> anyhow::Result<&LocalCluster> {
+        self.own.as_ref().context("the nodes are not on this machine")
     }
 
     /// What clients need, if the nodes speak TLS with them.

@@ -26,6 +26,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
 
 pub use self::added::add_node;
+use crate::usage;
 
 /// The name of every cluster that this module starts.
 pub const NAME: &str = "loopback";
@@ -97,10 +98,7 @@ impl NodeProcess {
     /// Reads a memory `field`, such as `VmRSS:`, from the process's status in `/proc`, in MiB.
     /// `None` if the node is not running, or the system is not Linux.
     fn memory_mib(&self, field: &str) -> Option<u64> {
-        let id = self.child.as_ref()?.id();
-        let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-        let line = status.lines().find_map(|line| line.strip_prefix(field))?;
-        line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
+        usage::memory_kib(self.child.as_ref()?.id(), field).map(|kib| kib / 1024)
     }
 
     /// Deletes the node's PID file, ignoring errors. After the node's exit, another program may get
@@ -117,6 +115,8 @@ pub struct LocalCluster {
     pub keys: Arc<Keys>,
     /// What its clients need, if it speaks TLS with them.
     pub tls: Option<ClientTls>,
+    /// The program that the nodes run.
+    program: PathBuf,
     key_file: PathBuf,
     config: PathBuf,
     extra: Vec<String>,
@@ -136,12 +136,23 @@ impl LocalCluster {
         extra: &[&str],
         has_tls: bool,
     ) -> anyhow::Result<Self> {
+        Self::start_program(&this_program()?, count, extra, has_tls).await
+    }
+
+    /// Does the same as [`Self::start_with`], with another build of the program.
+    pub(crate) async fn start_program(
+        program: &Path,
+        count: usize,
+        extra: &[&str],
+        has_tls: bool,
+    ) -> anyhow::Result<Self> {
         // A throwaway cluster never calls a public relay.
         let extra = [&["--set=beacon.relays="], extra].concat();
         let mut retries = 0..START_RETRIES;
         loop {
             let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
             let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, &extra)?;
+            program.clone_into(&mut cluster.program);
             if has_tls {
                 cluster.certify(directory.path())?;
             }
@@ -222,7 +233,8 @@ impl LocalCluster {
             return Err(ExitError::new(Exit::Usage, message).into());
         }
         let extra = extra.iter().map(|argument| (*argument).to_owned()).collect();
-        Ok(Self { nodes, keys, tls: None, key_file, config, extra, directory: None })
+        let program = this_program()?;
+        Ok(Self { nodes, keys, tls: None, program, key_file, config, extra, directory: None })
     }
 
     /// Creates a CA and node certificates in `root`, and configures nodes and clients to use them.
@@ -265,6 +277,11 @@ impl LocalCluster {
     /// The memory of the node that has most, in MiB.
     pub(crate) fn memory_mib(&self) -> Option<u64> {
         self.nodes.iter().filter_map(|node| node.memory_mib("VmRSS:")).max()
+    }
+
+    /// Returns the process ids of the running nodes.
+    pub(crate) fn process_ids(&self) -> Vec<u32> {
+        self.nodes.iter().filter_map(|node| node.child.as_ref().map(Child::id)).collect()
     }
 
     /// The most memory that each node has had, in MiB.
@@ -391,7 +408,12 @@ impl LocalCluster {
             self.nodes[at].reap().map(drop)
         } else {
             let message = format!("a node exited unexpectedly ({status}); {}", self.tail(at));
-            Err(ExitError::new(Exit::Bug, message).into())
+            // A node refuses a wrong `--set`, which is the user's mistake and no bug.
+            let exit = match status.code().map(Exit::of_code) {
+                Some(exit @ (Exit::Usage | Exit::Config)) => exit,
+                _ => Exit::Bug,
+            };
+            Err(ExitError::new(exit, message).into())
         }
     }
 
@@ -407,10 +429,9 @@ impl LocalCluster {
     /// Starts the `serve` process of the node with index `at`, and writes its PID file. `bootstrap`
     /// lets it form a new cluster.
     fn spawn(&mut self, at: usize, bootstrap: bool) -> anyhow::Result<()> {
-        let program = std::env::current_exe().context("cannot find the path of this program")?;
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
         let log: File = OpenOptions::new().create(true).append(true).open(&node.log)?;
-        let mut command = Command::new(program);
+        let mut command = Command::new(&self.program);
         // Settings for this command are not meant for its nodes.
         let names = std::env::vars_os().map(|(name, _)| name);
         for name in names.filter(|name| name.as_encoded_bytes().starts_with(b"FIRSTCOME_")) {
@@ -483,6 +504,10 @@ fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
 /// Returns a node's line in `cluster.nodes`.
 fn entry(name: &str, [api, peer]: [u16; 2]) -> String {
     format!("  {{ name = \"{name}\", api = \"127.0.0.1:{api}\", peer = \"127.0.0.1:{peer}\" }},\n")
+}
+
+fn this_program() -> anyhow::Result<PathBuf> {
+    std::env::current_exe().context("cannot find the path of this program")
 }
 
 fn require_free(port: u16) -> Result<(), ExitError> {

@@ -11,9 +11,9 @@ use serde::Serialize;
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
-use super::html::{self, Form, attribute};
 use super::timeline::Waits;
 use crate::connection::Response;
+use crate::html::{self, Form, attribute};
 use crate::nodes::{CONNECTIONS_MAX, Nodes};
 
 /// What a browser sends with each request. Cookies of this host need no TLS.

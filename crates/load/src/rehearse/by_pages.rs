@@ -9,10 +9,10 @@ use tokio::time::sleep;
 use super::browser::{Browser, Log, Page, rest};
 use super::buyer::{Checkout, PASSWORD, PHONE, Way};
 use super::crowd::Crowd;
-use super::html::{self, Form, attribute};
 use super::plan::{Opening, SignIn};
 use super::timeline::Stage;
 use super::waiting::Tab;
+use crate::html::{self, Form, attribute};
 
 /// An assumption: how long a loser waits before going back and clicking again, in seconds.
 const AGAIN_SECONDS: u32 = 2;

@@ -20,7 +20,6 @@ mod chart;
 mod checks;
 mod codes;
 mod crowd;
-mod html;
 mod meter;
 mod plan;
 mod progress;

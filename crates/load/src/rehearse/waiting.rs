@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use tokio::task::JoinSet;
 
 use super::browser::{Browser, Page, Site, rest};
-use super::html::attribute;
+use crate::html::attribute;
 
 /// The longest interval of the shop's script.
 const SECONDS_MAX: u32 = 45;

@@ -2,14 +2,14 @@
 
 /// A form with its hidden fields.
 #[derive(Clone)]
-pub(super) struct Form {
-    pub(super) action: String,
+pub(crate) struct Form {
+    pub(crate) action: String,
     fields: Vec<(String, String)>,
 }
 
 impl Form {
     /// The first form of a page whose opening tag contains `mark`.
-    pub(super) fn find(page: &str, mark: &str) -> Option<Self> {
+    pub(crate) fn find(page: &str, mark: &str) -> Option<Self> {
         let mut forms = page.split("<form").skip(1).filter_map(|rest| rest.split_once('>'));
         let (tag, rest) = forms.find(|(tag, _)| tag.contains(mark))?;
         let inputs = rest.split("</form>").next()?.split("<input type=\"hidden\"").skip(1);
@@ -18,25 +18,25 @@ impl Form {
     }
 
     /// The same with more fields filled in.
-    pub(super) fn with(mut self, typed: &[(&str, &str)]) -> Self {
+    pub(crate) fn with(mut self, typed: &[(&str, &str)]) -> Self {
         self.fields.extend(typed.iter().map(|(name, value)| ((*name).into(), (*value).into())));
         self
     }
 
-    pub(super) fn encoded(&self) -> String {
+    pub(crate) fn encoded(&self) -> String {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.fields).finish()
     }
 }
 
 /// The value of the first attribute with this name.
-pub(super) fn attribute(html: &str, name: &str) -> Option<String> {
+pub(crate) fn attribute(html: &str, name: &str) -> Option<String> {
     let value = html.split_once(&format!(" {name}=\""))?.1.split('"').next()?;
     let entities = [("&quot;", "\""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
     Some(entities.into_iter().fold(value.to_owned(), |text, (from, to)| text.replace(from, to)))
 }
 
 /// The addresses in a page that begin like this.
-pub(super) fn links<'p>(page: &'p str, start: &'p str) -> impl Iterator<Item = &'p str> {
+pub(crate) fn links<'p>(page: &'p str, start: &'p str) -> impl Iterator<Item = &'p str> {
     page.split('"').filter(move |word| word.starts_with(start))
 }
 

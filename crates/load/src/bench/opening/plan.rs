@@ -1,0 +1,29 @@
+//! What `bench opening` measures.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// An opening to measure.
+pub struct Plan {
+    /// The version of this program, for the report.
+    pub version: &'static str,
+    /// The program that the nodes run.
+    pub program: PathBuf,
+    pub nodes: usize,
+    /// `KEY=VALUE` for the nodes.
+    pub settings: Vec<String>,
+    pub buyers: usize,
+    /// How many of the buyers wait with an open connection. The others connect when they click.
+    pub connected: usize,
+    pub units: u64,
+    /// The number of sizes that share the units, or 0 for a sale without variants.
+    pub variants: usize,
+    /// How long the connected buyers wait before the opening.
+    pub wait: Duration,
+    /// The clicks are spread evenly over this time.
+    pub within: Duration,
+    pub kills_leader: bool,
+    /// If set, the nodes share one core with this many busy threads during the opening.
+    pub busy: Option<usize>,
+    pub json: bool,
+}

@@ -1,0 +1,79 @@
+//! What the benchmark and its crowd processes say to each other, as one line of JSON each.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+
+/// What a crowd process does next. It answers each step with a [`Tally`].
+#[derive(Serialize, Deserialize)]
+pub(super) enum Step {
+    /// Loads the sale's page in each buyer's browser.
+    Visit(Assignment),
+    /// Reports what has happened since the last step.
+    Count,
+    /// Lets each buyer click after this Unix time in milliseconds, and waits until all are finished.
+    Click { opens_at_ms: i64 },
+}
+
+/// The buyers of one process, and where they buy.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Assignment {
+    pub(super) nodes: Vec<SocketAddr>,
+    pub(super) sale_id: String,
+    /// Whether the buyers keep their pages open and connected until they click.
+    pub(super) are_connected: bool,
+    /// The buyers, in the order of their clicks.
+    pub(super) buyers: Vec<Buyer>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Buyer {
+    /// Selects the buyer's loopback address and first node.
+    pub(super) number: u32,
+    pub(super) token: String,
+    /// The sale of the size that the buyer chooses, if there are sizes.
+    pub(super) size: Option<String>,
+    /// How long after the opening the buyer clicks.
+    pub(super) delay_us: u64,
+}
+
+/// What browsers have done and seen.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Tally {
+    /// Handshakes, streams and polls, by kind.
+    pub(super) traffic: BTreeMap<String, u64>,
+    /// The responses to the first attempt of each click, by label.
+    pub(super) first_answers: BTreeMap<String, u64>,
+    /// The responses that buyers saw in the end, after the page's retries.
+    pub(super) answers: BTreeMap<String, u64>,
+    /// The microseconds from each click to its final response.
+    pub(super) waits_us: Vec<u64>,
+    /// The microseconds from each winning response to the page of the paid order.
+    pub(super) payments_us: Vec<u64>,
+    /// The winners who could not pay, by reason.
+    pub(super) failed_payments: BTreeMap<String, u64>,
+    /// The time from the opening until the last click was sent, and until it was answered.
+    pub(super) last_click_ms: u64,
+    pub(super) last_answer_ms: u64,
+}
+
+impl Tally {
+    /// Adds the tally of another process.
+    pub(super) fn add(&mut self, other: Self) {
+        add_counts(&mut self.traffic, other.traffic);
+        add_counts(&mut self.first_answers, other.first_answers);
+        add_counts(&mut self.answers, other.answers);
+        add_counts(&mut self.failed_payments, other.failed_payments);
+        self.waits_us.extend(other.waits_us);
+        self.payments_us.extend(other.payments_us);
+        self.last_click_ms = self.last_click_ms.max(other.last_click_ms);
+        self.last_answer_ms = self.last_answer_ms.max(other.last_answer_ms);
+    }
+}
+
+fn add_counts(sums: &mut BTreeMap<String, u64>, counts: BTreeMap<String, u64>) {
+    for (label, count) in counts {
+        *sums.entry(label).or_default() += count;
+    }
+}
