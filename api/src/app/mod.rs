@@ -63,6 +63,14 @@ pub(crate) struct App {
 }
 
 impl App {
+    /// Checks whether the node is behind with its work: its threads are late in a flood, or handshakes or buy
+    /// forms queue. A node that gets little CPU time is behind long before its requests count as a flood.
+    pub(crate) fn is_overloaded(&self) -> bool {
+        self.options.shedder.load() > 0
+            || self.options.connections.handshakes.is_busy()
+            || self.budgets.has_many_buy_forms()
+    }
+
     /// Creates the state that all request handlers of a node share: keys, limits, caches and
     /// metrics.
     pub(crate) fn new(

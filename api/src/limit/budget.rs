@@ -25,6 +25,10 @@ const KIB: usize = 1024;
 const PROVIDER_WAITS_MAX: usize = 4096;
 /// About 500 KiB per uploading node: the most that can be queued ahead of a heartbeat or a purchase.
 const CHUNKS_PROPOSED_MAX: usize = 8;
+/// How long a purchase waits for its slot. A refusal would only bring the buyer back, to the end of the queue.
+pub(crate) const PURCHASE_WAIT: Duration = Duration::from_mins(1);
+/// A node that keeps up with its clicks handles fewer buy forms than this at a time.
+const MANY_BUY_FORMS: usize = 100;
 /// How long a part of a download waits for memory: as long as a client may go without reading.
 const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
 
@@ -73,6 +77,8 @@ pub(crate) struct Budgets {
     public_read: Slots,
     image: Slots,
     purchase: Slots,
+    /// The buy forms that are being handled. The others wait here, where no time limit of theirs runs yet.
+    buy_forms: Pool,
     payment: Slots,
     provider_waits: Semaphore,
     callback: Slots,
@@ -108,6 +114,7 @@ impl Budgets {
             public_read: Slots::new(64),
             image: Slots::new(64),
             purchase: Slots::new(purchase_slots),
+            buy_forms: Pool::new(purchase_slots),
             // At most half may wait for a provider, so a confirmation is always recorded at once.
             payment: Slots::new(2 * PROVIDER_WAITS_MAX),
             provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
@@ -142,34 +149,48 @@ impl Budgets {
         self.provider_waits.try_acquire().ok()
     }
 
-    /// Takes a concurrency slot in `budget`, waiting up to a short time that depends on the budget.
+    /// Takes a concurrency slot in `budget`, waiting up to a time that depends on the budget.
     /// Fails with `overloaded` if it gets none. Except in `Budget::Reserved`, a `holder` with a
     /// network and no token is limited to that network's share of the pool, so it can be refused
     /// while slots are free. For `Budget::Unbounded`, takes no slot and returns `None`.
     pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
-        let (slots, wait_ms) = match budget {
+        let ms = Duration::from_millis;
+        let (slots, wait) = match budget {
             Budget::Unbounded => return Ok(None),
-            Budget::ClusterStatus => (&self.cluster_status, 1000),
-            Budget::StateHash => (&self.state_hash, 3000),
-            Budget::PublicRead => (&self.public_read, 200),
-            Budget::Image => (&self.image, 1000),
-            Budget::Purchase => (&self.purchase, 500),
-            Budget::Payment => (&self.payment, 500),
-            Budget::Callback => (&self.callback, 1000),
-            Budget::Customer => (&self.customer, 500),
-            Budget::Auth | Budget::SignIn | Budget::CodeUse | Budget::Session => (&self.auth, 1000),
-            Budget::Admin => (&self.admin, 1000),
-            Budget::Import => (&self.import, 1000),
-            Budget::Reserved => (&self.reserved, 3000),
+            Budget::ClusterStatus => (&self.cluster_status, ms(1000)),
+            Budget::StateHash => (&self.state_hash, ms(3000)),
+            Budget::PublicRead => (&self.public_read, ms(200)),
+            Budget::Image => (&self.image, ms(1000)),
+            Budget::Purchase => (&self.purchase, PURCHASE_WAIT),
+            Budget::Payment => (&self.payment, ms(500)),
+            Budget::Callback => (&self.callback, ms(1000)),
+            Budget::Customer => (&self.customer, ms(500)),
+            Budget::Auth | Budget::SignIn | Budget::CodeUse | Budget::Session => {
+                (&self.auth, ms(1000))
+            }
+            Budget::Admin => (&self.admin, ms(1000)),
+            Budget::Import => (&self.import, ms(1000)),
+            Budget::Reserved => (&self.reserved, ms(3000)),
         };
         // Signed-in buyers may share an address, and the rate limits of an account keep it from filling a
         // budget. Winners load their pictures without a token.
         let client = holder.network.filter(|_| !holder.has_token && budget != Budget::Reserved);
-        let place = slots.places.take(client, 1, Duration::from_millis(wait_ms)).await;
+        let place = slots.places.take(client, 1, wait).await;
         if place.is_none() {
             slots.refusals.inc();
         }
         place.map(Some).ok_or_else(overloaded)
+    }
+
+    /// Waits in order of arrival until a buy form may be handled. The form is not refused here: after
+    /// `PURCHASE_WAIT` it goes on without a permit. In a busy pool, `holder` is limited to its network's share.
+    pub(crate) async fn queue_buy_form(&self, holder: Holder) -> Permit {
+        self.buy_forms.take(holder.network, 1, PURCHASE_WAIT).await
+    }
+
+    /// Checks whether buy forms are piling up.
+    pub(crate) fn has_many_buy_forms(&self) -> bool {
+        self.buy_forms.used() >= MANY_BUY_FORMS
     }
 
     /// Registers the metrics of budget usage.
@@ -297,16 +318,30 @@ mod tests {
         assert!(budgets.enter(Budget::PublicRead, at(2)).await.is_ok());
     }
 
-    #[tokio::test]
-    async fn overload_is_refused_fast() {
+    #[tokio::test(start_paused = true)]
+    async fn a_purchase_waits_a_minute_for_its_slot_and_delays_no_other_budget() {
         let budgets = Budgets::new(1, Arc::default());
         let held = budgets.enter(Budget::Purchase, SIGNED_IN).await.unwrap();
+        let began = tokio::time::Instant::now();
         let refused = budgets.enter(Budget::Purchase, SIGNED_IN).await.err().unwrap();
+        assert_eq!(began.elapsed(), Duration::from_mins(1));
         assert_eq!(refused.code(), Code::Overloaded);
         assert_eq!(refused.retry_after_seconds(), Some(1));
         assert!(budgets.enter(Budget::Admin, SIGNED_IN).await.is_ok());
         drop(held);
         assert!(budgets.enter(Budget::Purchase, SIGNED_IN).await.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn buy_forms_pile_up_and_are_never_refused() {
+        let budgets = Budgets::new(MANY_BUY_FORMS, Arc::default());
+        let mut held = Vec::new();
+        for _ in 0..MANY_BUY_FORMS {
+            assert!(!budgets.has_many_buy_forms());
+            held.push(budgets.queue_buy_form(SIGNED_IN).await.unwrap());
+        }
+        assert!(budgets.has_many_buy_forms());
+        assert!(budgets.queue_buy_form(SIGNED_IN).await.is_none(), "it goes on without a permit");
     }
 
     /// Story: ten thousand bodies of 128 KiB took more than a gigabyte.

@@ -8,6 +8,7 @@ pub(crate) mod capacity;
 pub(crate) mod client;
 pub(crate) mod connections;
 pub(crate) mod guesses;
+pub(crate) mod handshakes;
 pub(crate) mod key;
 pub(crate) mod kind;
 pub(crate) mod local_proxy;

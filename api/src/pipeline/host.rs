@@ -19,6 +19,7 @@ use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, OrderId, Revision, View as _};
 use firstcome_http::{
     BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
+    Turn,
 };
 use firstcome_secrets::seal;
 use firstcome_secrets::token::access::{Bearer, SessionClaim, Validity};
@@ -101,7 +102,7 @@ impl Host for NodeHost {
         })
     }
 
-    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority> {
+    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Turn> {
         Box::pin(priority::purchase(&self.app, tokens))
     }
 
@@ -122,7 +123,7 @@ impl Host for NodeHost {
     }
 
     fn is_busy(&self) -> bool {
-        self.app.options.shedder.load() > 0
+        self.app.is_overloaded()
     }
 
     fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32 {

@@ -45,7 +45,7 @@ use parking_lot::Mutex;
 use self::rate_limits::RateLimits;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::limit::budget::{Holder, Permit};
+use crate::limit::budget::{Holder, PURCHASE_WAIT, Permit};
 use crate::limit::kind::Budget;
 use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
@@ -125,7 +125,11 @@ pub(crate) async fn serve(
         }
         handler(call).await
     });
-    let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
+    let mut time_max = route.time_max;
+    if route.budget == Budget::Purchase {
+        time_max += PURCHASE_WAIT;
+    }
+    let guarded = AssertUnwindSafe(tokio::time::timeout(time_max, work)).catch_unwind();
     let result = match guarded.await {
         Ok(Ok(result)) => result,
         Ok(Err(_)) if route.operation.verb == Verb::Get => Err(Problem::new(Code::Overloaded)),

@@ -7,7 +7,7 @@
 use firstcome_domain::order::row::UnpaidOrders;
 use firstcome_domain::session::Session;
 use firstcome_domain::{Millis, OrderId, Revision, SessionId, UserId, View as _};
-use firstcome_http::{BrowserTokens, Priority};
+use firstcome_http::{BrowserTokens, Priority, Turn};
 use firstcome_secrets::token::access::Bearer;
 use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
@@ -25,14 +25,16 @@ const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
 
-/// Waits in the load shedder's queue for a purchase or waitlist entry, and returns its priority. An
-/// existing order gives no advantage here, so this hot path only needs a valid token signature.
-pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
+/// Waits until it is the turn of a purchase or waitlist entry. An existing order gives no advantage here, so
+/// this hot path only needs a valid token signature.
+pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Turn {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
+    let mut permit = None;
     if has_session {
         standing::protect();
+        permit = app.budgets.queue_buy_form(standing::holder(None)).await;
     }
-    queue_form(app, has_session).await
+    Turn { priority: queue_form(app, has_session).await, permit: Box::new(permit) }
 }
 
 /// Waits in the load shedder's queue for a form other than a purchase, and returns its priority.

@@ -14,10 +14,12 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use socket2::SockRef;
-use tokio::io::AsyncWriteExt as _;
+use tokio::io::{AsyncWriteExt as _, Interest};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
+use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
 
 use crate::app::options::ApiOptions;
 use crate::limit::connections::{Slot, Slots};
@@ -26,9 +28,11 @@ use crate::server::connection::FULL;
 use crate::server::startup_gate::StartupGate;
 
 const DRAIN_TIME: Duration = Duration::from_secs(10);
-const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 /// How many unsent bytes of a response the kernel buffers.
 const UNSENT_BYTES: u32 = 64 * 1024;
+/// How many new connections the kernel may keep until the node accepts them; Linux lowers it to
+/// `net.core.somaxconn`. A client that finds this queue full waits for seconds before it tries again.
+const BACKLOG: i32 = 65_535;
 
 /// Gives the TLS acceptor for the next connection; `None` on a port without encryption.
 type Acceptor<'a> = dyn Fn() -> Option<TlsAcceptor> + Sync + 'a;
@@ -98,11 +102,19 @@ async fn accept_all(
     tls: &Acceptor<'_>,
     mut shutdown: BoxFuture<'_, ()>,
 ) -> io::Result<()> {
+    SockRef::from(&listener).listen(BACKLOG)?;
     let slots = Arc::new(slots);
     let (stop, stopping) = watch::channel(false);
     loop {
+        let next = async {
+            // A node that is behind will soon have room. Without a spare slot, a client that expects TLS
+            // could not even be told that the node is full.
+            let should_wait = || gate.is_overloaded() || (!slots.has_spare() && tls().is_some());
+            slots.wait_for_room(should_wait).await;
+            listener.accept().await
+        };
         let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
+            accepted = next => accepted,
             () = &mut shutdown => break,
         };
         match accepted {
@@ -148,7 +160,7 @@ async fn accept_all(
     drop((listener, stopping));
     stop.send_replace(true);
     // Each connection holds a receiver.
-    if tokio::time::timeout(DRAIN_TIME, stop.closed()).await.is_err() {
+    if timeout(DRAIN_TIME, stop.closed()).await.is_err() {
         tracing::warn!("connections were still open after the drain timeout");
     }
     Ok(())
@@ -161,9 +173,10 @@ fn configure(stream: &TcpStream) -> io::Result<()> {
     SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES)
 }
 
-/// Performs the TLS handshake, then serves the connection with HTTP/2 or HTTP/1, as negotiated. A
-/// client that is over its share of CPU time is delayed first, and one whose handshake takes too
-/// long is disconnected.
+/// Performs the TLS handshake, then serves the connection with HTTP/2 or HTTP/1, as negotiated.
+///
+/// The task of a connection is as large as the largest future that it ever awaits, and a crowd has one for
+/// each browser. So each phase is boxed, and takes memory only while it lasts.
 async fn encrypted(
     tls: TlsAcceptor,
     stream: TcpStream,
@@ -173,16 +186,36 @@ async fn encrypted(
     stopping: watch::Receiver<bool>,
     slots: Arc<Slots>,
 ) {
-    slots.wait_for_turn(peer).await;
-    match tokio::time::timeout(HANDSHAKE_TIME, tls.accept(stream)).await {
-        Ok(Ok(stream)) if stream.get_ref().1.alpn_protocol() == Some(b"h2") => {
-            let another = move || slots.take(peer);
-            Box::pin(connection::http2::serve(stream, peer, slot, gate, stopping, another)).await;
-        }
-        Ok(Ok(stream)) => connection::serve(stream, Some(peer), slot, gate, stopping).await,
-        Ok(Err(error)) => tracing::debug!(%error, "a client did not speak TLS"),
-        Err(_) => tracing::debug!("a client did not begin TLS in time"),
+    let stream = match Box::pin(shake_hands(tls, stream, peer, &slots)).await {
+        Ok(stream) => stream,
+        Err(error) => return tracing::debug!(%error, "a TLS handshake has failed"),
+    };
+    if stream.get_ref().1.alpn_protocol() == Some(b"h2") {
+        let another = move || slots.take(peer);
+        Box::pin(connection::http2::serve(stream, peer, slot, gate, stopping, another)).await;
+    } else {
+        Box::pin(connection::serve(stream, Some(peer), slot, gate, stopping)).await;
     }
+}
+
+/// Performs the TLS handshake when it is this connection's turn. A client that is over its share of CPU time
+/// is delayed first. No time limit of the client's runs while it waits for the node.
+async fn shake_hands(
+    tls: TlsAcceptor,
+    stream: TcpStream,
+    peer: IpAddr,
+    slots: &Slots,
+) -> io::Result<Box<TlsStream<TcpStream>>> {
+    slots.wait_for_turn(peer).await;
+    let handshakes = slots.handshakes();
+    handshakes.wait_for_client(stream.readable()).await?;
+    handshakes.wait_for_turn().await;
+    if stream.ready(Interest::READABLE).await?.is_read_closed() {
+        return Err(io::Error::other("the client has left"));
+    }
+    // Boxed, so that the connections in the queue hold no memory for it.
+    let stream = handshakes.wait_for_client(Box::pin(tls.accept(stream))).await?;
+    Ok(Box::new(stream))
 }
 
 fn is_about_one_connection(error: &io::Error) -> bool {
@@ -203,7 +236,7 @@ async fn refuse_stranger(mut stream: TcpStream, peer: IpAddr, _slot: Slot) {
         // Closing with an unread request would reset the connection, and lose the response.
         tokio::io::copy(&mut stream, &mut tokio::io::sink()).await
     };
-    drop(tokio::time::timeout(Duration::from_secs(1), refuse).await);
+    drop(timeout(Duration::from_secs(1), refuse).await);
 }
 
 async fn turn_away(mut stream: TcpStream) {
@@ -212,7 +245,7 @@ async fn turn_away(mut stream: TcpStream) {
         stream.write_all(&connection::whole_refusal(&full)).await?;
         stream.shutdown().await
     };
-    let written = tokio::time::timeout(Duration::from_secs(1), write).await;
+    let written = timeout(Duration::from_secs(1), write).await;
     if !matches!(written, Ok(Ok(()))) {
         tracing::debug!("a connection beyond the limit was closed before it got its response");
     }

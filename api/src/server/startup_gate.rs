@@ -98,6 +98,12 @@ impl StartupGate {
         drop(self.inner.routes.set(routes));
     }
 
+    /// Checks whether the node is behind with its work. One that is starting is not.
+    pub(crate) fn is_overloaded(&self) -> bool {
+        let app = self.routes().and_then(|routes| routes.app.as_ref());
+        app.is_some_and(|app| app.is_overloaded())
+    }
+
     pub(crate) fn routes(&self) -> Option<&Endpoints> {
         self.inner.routes.get()
     }

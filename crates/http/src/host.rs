@@ -16,7 +16,7 @@ use firstcome_domain::{AddressId, ImageId, Millis, OrderId, Revision};
 use futures_util::future::BoxFuture;
 use http::{HeaderMap, Request, StatusCode};
 
-use crate::{BrowserTokens, PeerAddress, Priority};
+use crate::{BrowserTokens, PeerAddress, Priority, Turn};
 use firstcome_domain::Role;
 
 /// What pages ask of the node that serves them.
@@ -33,9 +33,8 @@ pub trait Host: Send + Sync {
     /// Checks whether the API would refuse this purchase as sold out, without placing an order. On
     /// `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
-    /// Waits in the load shedder's queue for a purchase or waitlist entry, and returns its
-    /// priority.
-    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
+    /// Waits until it is the turn of a purchase or waitlist entry.
+    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Turn>;
     /// Waits in the load shedder's queue for a form other than a purchase, and returns its
     /// priority.
     fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
@@ -46,7 +45,7 @@ pub trait Host: Send + Sync {
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
     /// Waits before a page request is refused by load shedding, which slows down retries.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
-    /// Returns whether the node's threads are overloaded.
+    /// Returns whether the node is behind with its work.
     fn is_busy(&self) -> bool;
     /// Returns the time by the cluster's clock.
     fn now(&self) -> Millis;

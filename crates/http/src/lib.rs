@@ -15,7 +15,7 @@ pub use host::{Click, DefaultAddress, Host, ProviderRate, ShopDefaults, ShopStat
 pub use read_scope::ReadScope;
 pub use typed::{AcceptTyped, TypedBody};
 pub use vary::vary_by;
-pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
+pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority, Turn};
 
 /// The content security policy: only this site's files, no inline scripts, and no framing. Product
 /// pictures may be anywhere on the web.

@@ -24,6 +24,14 @@ pub enum Priority {
     Watcher,
 }
 
+/// The admission of a purchase. Keep it until the form is answered: a node handles only so many at once.
+pub struct Turn {
+    /// The priority of the form's API calls.
+    pub priority: Priority,
+    /// Lets the next purchase in when it is dropped.
+    pub permit: Box<dyn Send + Sync>,
+}
+
 /// The other end of the connection of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct PeerAddress {

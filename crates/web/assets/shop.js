@@ -243,7 +243,8 @@ async function order(form) {
   body.set("key", (memory[pending] ??= `${body.get("key")}-${Math.round(performance.timeOrigin)}`));
   for (let tries = 1; ; tries++) {
     try {
-      const answer = await fetchExpecting(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
+      // A busy node answers clicks in order of arrival, and one that is sent again loses its place.
+      const answer = await fetchExpecting(form.action, { method: "POST", body, signal: AbortSignal.timeout(120_000) });
       if (answer.status < 500 && answer.status !== 429) {
         const page = await parse(answer);
         delete memory[pending];

@@ -77,11 +77,14 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
 
 /// Serves a form submission. Under load it is queued, but never shed.
 async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
-    v.priority = Some(if store::is_purchase(v.path()) {
-        v.host.admit_purchase(&v.tokens()).await
+    let _permit = if store::is_purchase(v.path()) {
+        let turn = v.host.admit_purchase(&v.tokens()).await;
+        v.priority = Some(turn.priority);
+        Some(turn.permit)
     } else {
-        v.host.admit_form(&v.tokens()).await
-    });
+        v.priority = Some(v.host.admit_form(&v.tokens()).await);
+        None
+    };
     let key = loser::cache_key(&v);
     if let Some(page) = key.as_ref().and_then(|key| pages.refusals.get(key))
         && loser::refuse(&v).await.is_some()
@@ -126,8 +129,10 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
         return Ok(auth::cookie_check::after_login(v, intent::expired(v).unwrap_or(page)));
     };
     v.resume(click.action, click.form);
-    v.priority = Some(v.host.admit_purchase(&v.tokens()).await);
+    let turn = v.host.admit_purchase(&v.tokens()).await;
+    v.priority = Some(turn.priority);
     let page = in_time(v).await;
+    drop(turn);
     // After the click, which must not wait for it.
     store::unfinished::recall(v).await;
     page

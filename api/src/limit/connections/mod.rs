@@ -22,12 +22,18 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use self::state::{Evictable, Inactivity, State};
+use crate::limit::handshakes::Handshakes;
 use crate::limit::key::Client;
 use crate::limit::rate::RateLimits;
 use crate::limit::turns::Turns;
 
 /// Slots beyond the limit, for health checks and metrics.
 const SPARE_SLOTS: usize = 64;
+/// The most evicted connections that may still be closing while a busy node accepts new ones. Each of them
+/// holds a file, which storage might need.
+const CLOSING_MAX: usize = 512;
+/// How often a busy node checks whether it has room again.
+const ROOM_PAUSE: Duration = Duration::from_millis(2);
 /// How long a node counts as full after a connection found no slot. Slots come and go all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
 /// Clients that poll without keeping a connection get as many handshakes in this time as the node has
@@ -62,6 +68,7 @@ pub(crate) enum Activity {
 pub struct Connections {
     state: Mutex<State>,
     pub(crate) turns: Turns,
+    pub(crate) handshakes: Handshakes,
 }
 
 impl Connections {
@@ -196,6 +203,29 @@ impl Slots {
         Some(self.slot(self.scope, address))
     }
 
+    /// Waits while the node has no room for a connection and `should_wait` holds. The kernel keeps new
+    /// connections meanwhile.
+    pub(crate) async fn wait_for_room(&self, should_wait: impl Fn() -> bool) {
+        while should_wait() && !self.has_room() {
+            tokio::time::sleep(ROOM_PAUSE).await;
+        }
+    }
+
+    /// Checks whether [`Self::take_spare`] would succeed.
+    pub(crate) fn has_spare(&self) -> bool {
+        self.connections.state.lock().spare < SPARE_SLOTS
+    }
+
+    fn has_room(&self) -> bool {
+        let state = self.connections.state.lock();
+        state.open < self.max || (state.closing < CLOSING_MAX && state.next_to_evict().is_some())
+    }
+
+    /// Returns the queue of the node's TLS handshakes.
+    pub(crate) fn handshakes(&self) -> &Handshakes {
+        &self.connections.handshakes
+    }
+
     /// Takes one of the few connection slots beyond the limit, which serve only a health check.
     /// Returns `None` if all are in use.
     pub(crate) fn take_spare(&self) -> Option<Slot> {
@@ -273,6 +303,8 @@ impl Drop for Slot {
             state.spare = state.spare.saturating_sub(1);
         } else if self.activity.is_some() {
             state.release(self.address);
+        } else {
+            state.closing = state.closing.saturating_sub(1);
         }
     }
 }

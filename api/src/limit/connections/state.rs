@@ -41,6 +41,8 @@ pub(super) struct Evictable {
 pub(super) struct State {
     pub(super) open: usize,
     pub(super) spare: usize,
+    /// Evicted connections that have not ended yet.
+    pub(super) closing: usize,
     /// Open connections by address, and by /48 too for IPv6.
     pub(super) by_client: HashMap<Client, usize>,
     /// The networks with at least [`LARGE`] connections, by that number.
@@ -136,14 +138,19 @@ impl State {
         self.evict(self.first_of(client, Inactivity::Idle).filter(|it| self.may_evict(*it))?)
     }
 
-    /// Evicts a connection from a full node. Prefers a stalled or idle connection of the largest
-    /// clients that hold at least `LARGE` connections. Otherwise evicts the longest idle
-    /// connection, if it has been idle for `IDLE_MIN`. Returns `None` if no connection qualifies.
+    /// Evicts a connection from a full node. Returns `None` if no connection qualifies.
     pub(super) fn evict_any(&mut self) -> Option<()> {
+        self.evict(self.next_to_evict()?)
+    }
+
+    /// Returns the number of the connection that a full node would evict. Prefers a stalled or idle
+    /// connection of the largest clients that hold at least `LARGE` connections. Otherwise it is the longest
+    /// idle connection, if that has been idle for `IDLE_MIN`.
+    pub(super) fn next_to_evict(&self) -> Option<u64> {
         let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
         let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Inactivity::Idle));
         let longest_idle = || self.idle.first().copied().filter(|it| self.may_evict(*it));
-        self.evict(of_largest.or_else(longest_idle)?)
+        of_largest.or_else(longest_idle)
     }
 
     /// Checks whether a connection is stalled, or has been idle long enough to be evicted.
@@ -156,6 +163,7 @@ impl State {
     pub(super) fn evict(&mut self, number: u64) -> Option<()> {
         let evictable = self.remove_evictable(number)?;
         self.release(evictable.address);
+        self.closing += 1;
         match evictable.why {
             Inactivity::Idle => self.evictions += 1,
             Inactivity::Stalled => self.stalled_closed += 1,

@@ -136,3 +136,23 @@ async fn the_wait_of_pollers_without_a_connection_grows_with_their_number() {
     advance(RECONNECT_WAIT_MAX).await;
     assert_eq!(book(), Some(3));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_full_node_that_is_behind_lets_new_connections_wait() {
+    let slots = slots(1, 1);
+    let has_room = async || {
+        tokio::time::timeout(Duration::from_secs(1), slots.wait_for_room(|| true)).await.is_ok()
+    };
+    let mut open = vec![take(&slots, "127.0.0.1").unwrap()];
+    assert!(!has_room().await, "its only connection is busy");
+    assert!(slots.wait_for_room(|| false).now_or_never().is_some(), "a calm node refuses at once");
+    for _ in 0..CLOSING_MAX {
+        open.last_mut().unwrap().set(Activity::Idle(1));
+        assert!(has_room().await);
+        open.push(take(&slots, "127.0.0.1").unwrap());
+    }
+    open.last_mut().unwrap().set(Activity::Idle(1));
+    assert!(!has_room().await, "the evicted connections still have their files");
+    open.remove(0);
+    assert!(has_room().await);
+}

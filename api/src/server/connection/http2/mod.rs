@@ -1,8 +1,9 @@
 //! One HTTP/2 connection. Clients choose the protocol in the TLS handshake.
 //!
 //! HTTP/2 must not give a client more resources than HTTP/1.1 does. So each concurrent request
-//! after the first counts as a connection. Timeouts apply to requests and responses, not to the
-//! socket, which a client can keep busy with pings while it withholds the window for a response.
+//! after the first counts as a connection, apart from one event stream. Timeouts apply to requests and
+//! responses, not to the socket, which a client can keep busy with pings while it withholds the window for
+//! a response.
 
 #[cfg(test)]
 mod tests;
@@ -14,13 +15,13 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
-use http::header::{CONNECTION, CONTENT_TYPE, HOST};
-use http::{HeaderValue, Method, Request, Response};
+use http::header::{CONNECTION, CONTENT_TYPE, DATE, HOST};
+use http::{HeaderMap, HeaderValue, Method, Request, Response};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Frame, Incoming, SizeHint};
 use hyper::service::service_fn;
@@ -73,7 +74,9 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
     let shared = Arc::new(Shared { state, changed: Notify::new() });
     let (counted, stop) = (Arc::clone(&shared), stopping.clone());
     let service = service_fn(move |request| {
-        answer(requests.clone(), request, Exchange::begin(&counted, &another), stop.clone())
+        let exchange = Exchange::begin(&counted, &another);
+        // Boxed, or the task of an event stream would keep room for its handler until the stream ends.
+        Box::pin(answer(requests.clone(), request, exchange, stop.clone()))
     });
     let connection = hyper::server::conn::http2::Builder::new(TokioExecutor::new())
         .max_concurrent_streams(STREAMS_MAX)
@@ -165,14 +168,28 @@ async fn answer(
     {
         exchange.shared.changed.notify_one();
     }
+    keep_out_of_header_table(&mut head.headers);
     if is_head {
         body = Body::empty();
     } else if head.headers.get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
+        exchange.step_aside();
         // An event stream never ends by itself. The client reconnects to another node.
         let stopped = async move { drop(stopping.wait_for(|stop| *stop).await) };
         body = Body::from_stream(body.into_data_stream().take_until(stopped));
     }
     Ok(Response::from_parts(head, Parts { body, rest: Bytes::new(), exchange: Arc::new(exchange) }))
+}
+
+/// Has a response's headers sent without HPACK's dynamic table. The table saves a few hundred bytes in each
+/// response, but takes about 5 KiB of memory for as long as the connection lasts.
+fn keep_out_of_header_table(headers: &mut HeaderMap) {
+    // hyper would add the date later, and each second's date would take another entry.
+    if let Ok(date) = HeaderValue::try_from(httpdate::fmt_http_date(SystemTime::now())) {
+        headers.entry(DATE).or_insert(date);
+    }
+    for value in headers.values_mut() {
+        value.set_sensitive(true);
+    }
 }
 
 /// Rewrites an HTTP/2 request to the HTTP/1 form that routes expect: moves the URI's authority to
@@ -195,6 +212,7 @@ struct Shared {
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct State {
     /// The slot of the connection itself.
     slot: Option<Slot>,
@@ -204,6 +222,8 @@ struct State {
     /// The number of requests whose handlers are still running.
     unanswered: usize,
     is_own_place_taken: bool,
+    /// An event stream is open that uses no slot.
+    has_free_stream: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
     /// Requests canceled since the last check.
@@ -243,7 +263,11 @@ impl State {
 /// Which connection slot a request uses.
 enum SlotUse {
     Own,
-    Another { _held: Box<dyn Send + Sync> },
+    /// An event stream that has left the connection's own slot to the next request.
+    Free,
+    Another {
+        _held: Box<dyn Send + Sync>,
+    },
     None,
 }
 
@@ -275,6 +299,17 @@ impl Exchange {
         };
         Self { shared: Arc::clone(shared), place, is_answered: false }
     }
+
+    /// Gives up the connection's own slot for the first event stream. The page that listens to it must be
+    /// able to send its click, even if the node has no slot left.
+    fn step_aside(&mut self) {
+        let mut state = self.shared.state.lock();
+        if matches!(self.place, SlotUse::Own) && !state.has_free_stream {
+            state.has_free_stream = true;
+            state.is_own_place_taken = false;
+            self.place = SlotUse::Free;
+        }
+    }
 }
 
 impl Drop for Exchange {
@@ -285,6 +320,7 @@ impl Drop for Exchange {
         state.report_idleness();
         state.ended_at = Some(Instant::now());
         state.is_own_place_taken &= !matches!(self.place, SlotUse::Own);
+        state.has_free_stream &= !matches!(self.place, SlotUse::Free);
         state.canceled += u32::from(!self.is_answered);
         if state.canceled > CANCELED_MAX {
             self.shared.changed.notify_one();

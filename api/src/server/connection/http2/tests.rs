@@ -6,7 +6,7 @@ use axum::Router;
 use axum::routing::get;
 use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::TokioTimer;
-use tokio::io::{AsyncWriteExt as _, DuplexStream};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -183,4 +183,41 @@ async fn a_connection_can_be_evicted_once_its_client_has_stopped_reading() {
     sleep(STALLED_TIME + 2 * LOOK_PERIOD).await;
     assert!(server.slots.take(same_client).is_some());
     assert_eq!(server.ends().await, 0);
+}
+
+/// Story: a full node refused the click of a page that was listening to its sale.
+#[tokio::test(start_paused = true)]
+async fn one_event_stream_leaves_its_slot_to_the_next_request() {
+    let (_server, mut client) = connect().await;
+    let mut open = Vec::new();
+    for _ in 0..4 {
+        open.push(client.send_request(ask("/events")).await.unwrap());
+    }
+    let statuses: Vec<_> = open.iter().map(|it| it.status().as_u16()).collect();
+    assert_eq!(statuses, [200, 200, 200, 503], "one more than the two slots");
+}
+
+/// A header from the table would take one byte.
+#[tokio::test(start_paused = true)]
+async fn response_headers_stay_out_of_the_header_table() {
+    let (_server, mut stream) = Server::start();
+    stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").await.unwrap();
+    let mut sizes = Vec::new();
+    for id in [1, 3] {
+        // A HEADERS frame that ends its stream, for `GET https://x/echo`.
+        let head = [0, 0, 12, 1, 5, 0, 0, 0, id];
+        stream.write_all(&[&head[..], b"\x82\x87\x04\x05/echo\x01\x01x"].concat()).await.unwrap();
+        loop {
+            let mut head = [0; 9];
+            stream.read_exact(&mut head).await.unwrap();
+            let mut payload = vec![0; usize::from(u16::from_be_bytes([head[1], head[2]]))];
+            stream.read_exact(&mut payload).await.unwrap();
+            if head[3] == 1 {
+                sizes.push(payload.len());
+                break;
+            }
+        }
+    }
+    // The date's digits may take a byte more or less.
+    assert!(sizes[0].abs_diff(sizes[1]) <= 2, "{sizes:?}");
 }
