@@ -14,7 +14,16 @@ platform=$(rustc --print host-tuple)
 PATH=$(rustc --print sysroot)/lib/rustlib/$platform/bin:$PATH
 llvm=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
 if [[ -z $given && $(llvm-profdata --version 2>/dev/null) != *"version $llvm."* ]]; then
-  echo "llvm-profdata $llvm is missing: rustup component add llvm-tools" >&2
+  echo "llvm-profdata $llvm is missing: rustup component add llvm-tools, or install llvm-tools=$llvm from conda-forge" >&2
+  exit 1
+fi
+if ! command -v cc >/dev/null; then
+  echo "a C compiler is missing: on Debian, apt-get install build-essential" >&2
+  exit 1
+fi
+files=$(ulimit -Hn)
+if [[ -z $given && $files != unlimited && $files -lt 8192 ]]; then
+  echo "the sales on this machine need 8192 open files, and ulimit -Hn allows $files" >&2
   exit 1
 fi
 
@@ -41,6 +50,7 @@ train() (
   "${bench[@]}" --seconds 1 --sold-out
   "${bench[@]}" --seconds 1 --tls
   "${bench[@]}" --seconds 1 --draw 5000
+  "$built" bench opening --buyers 12000 --within 10s
   "$built" rehearse --pages --sign-in code --buyers 1000 --units 100
 )
 
