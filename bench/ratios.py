@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures three nodes in turn with Redis, PostgreSQL, etcd and a server that does nothing; prints the medians.
 
-    bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]
+    bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]...
 
 Needs cargo, wrk, Redis 7.2 or later, PostgreSQL, etcd, and the ports 7001 to 7003, 7011 to 7023, 8081 to 8083 and 9091 to 9093.
 The rows `redis-sync`, `pg-sync` (one row of stock) and `pg-units-sync` (one row for each unit) have two replicas each, of
@@ -376,17 +376,20 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--buyers", default="30000", help="accounts of the profile `real`")
     parser.add_argument("--only", help="some of the rows, by name")
-    parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="a second build: rows NAME-other")
+    others = "another build, for the rows NAME-other; if it is repeated, NAME-other2 and so on"
+    parser.add_argument("--other", type=lambda path: Path(path).resolve(), action="append", default=[], help=others)
     args = parser.parse_args()
     # A shell's background jobs ignore it, and so would the servers that it is meant to stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     build = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent / "target")).resolve() / "peers"
     rows: dict[str, Callable[[], Run]] = {row: partial(peer, build / "release/peers", row, args.seconds) for row in PEERS}
+    suffixes = [f"-other{number if number > 1 else ''}" for number in range(1, len(args.other) + 1)]
     for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
         rows[name] = row
-        # Releases before 0.6.0 have no scrub.
-        if args.other and name != "scrub":
-            rows[f"{name}-other"] = rows_of(args.other, args.seconds, args.buyers)[name]
+        for suffix, other in zip(suffixes, args.other, strict=True):
+            # Releases before 0.6.0 have no scrub.
+            if name != "scrub":
+                rows[name + suffix] = rows_of(other, args.seconds, args.buyers)[name]
     runs: dict[str, list[Run]] = {name: [] for name in (args.only.split(",") if args.only else rows)}
     if not runs.keys() <= rows.keys():
         parser.error(f"--only takes some of {', '.join(rows)}")
@@ -402,7 +405,7 @@ def main() -> None:
         p99 = median(run.p99_ms for run in runs[name])
         spread = f"{min(of_row):.0f} to {max(of_row):.0f}"
         print(f"{name:16} {median(of_row):7.0f}/s  ({spread})  p99 {p99:.1f} ms")
-    for part, whole in RATIOS + [(f"{name}-other", name) for name in rates]:
+    for part, whole in RATIOS + [(name + suffix, name) for name in rates for suffix in suffixes]:
         if part in rates and whole in rates:
             print(f"{part} / {whole}: {median(rates[part]) / median(rates[whole]):.2f}")
 
