@@ -34,6 +34,10 @@ counts=$(mktemp -d)
 trap 'rm -rf "$counts"' EXIT
 mkdir -p "$out"
 
+# Link-time optimisation pays only with a profile. Both builds need it, because it changes the names of the
+# functions, by which the counts are found.
+export CARGO_PROFILE_RELEASE_LTO=thin
+
 # build FLAGS: with --target, build scripts and macros do not get them.
 build() {
   RUSTFLAGS="${RUSTFLAGS:-} $1" cargo build --release --locked -p firstcome --target "$platform" --target-dir "$out"
