@@ -30,9 +30,6 @@ use crate::server::startup_gate::StartupGate;
 const DRAIN_TIME: Duration = Duration::from_secs(10);
 /// How many unsent bytes of a response the kernel buffers.
 const UNSENT_BYTES: u32 = 64 * 1024;
-/// How many new connections the kernel may keep until the node accepts them; Linux lowers it to
-/// `net.core.somaxconn`. A client that finds this queue full waits for seconds before it tries again.
-const BACKLOG: i32 = 65_535;
 
 /// Gives the TLS acceptor for the next connection; `None` on a port without encryption.
 type Acceptor<'a> = dyn Fn() -> Option<TlsAcceptor> + Sync + 'a;
@@ -102,7 +99,6 @@ async fn accept_all(
     tls: &Acceptor<'_>,
     mut shutdown: BoxFuture<'_, ()>,
 ) -> io::Result<()> {
-    SockRef::from(&listener).listen(BACKLOG)?;
     let slots = Arc::new(slots);
     let (stop, stopping) = watch::channel(false);
     loop {

@@ -13,9 +13,9 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-/// Connections that may wait to be accepted, as far as `net.core.somaxconn` allows. At an opening,
-/// one that finds no room tries again only after a second.
-const BACKLOG: u32 = 16_384;
+/// How many new connections the kernel may keep until the node accepts them. Linux lowers this to
+/// `net.core.somaxconn`. A client that finds the queue full waits for seconds before it tries again.
+const BACKLOG: u32 = 65_535;
 
 /// How long a start waits for its addresses: at boot or in a container, they and their names may come
 /// late. After that it ends with a code that allows a restart.
