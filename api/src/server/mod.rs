@@ -6,6 +6,8 @@ mod challenge;
 pub(crate) mod connection;
 mod plain_http;
 pub(crate) mod startup_gate;
+#[cfg(test)]
+mod tests;
 
 use std::io;
 use std::net::IpAddr;

@@ -28,7 +28,7 @@ use crate::limit::rate::RateLimits;
 use crate::limit::turns::Turns;
 
 /// Slots beyond the limit, for health checks and metrics.
-const SPARE_SLOTS: usize = 64;
+pub(crate) const SPARE_SLOTS: usize = 64;
 /// The most evicted connections that may still be closing while a busy node accepts new ones. Each of them
 /// holds a file, which storage might need.
 const CLOSING_MAX: usize = 512;
