@@ -20,8 +20,8 @@ fn main() {
     let time = git(&["log", "-1", "--format=%ct"]).unwrap_or_else(|| "1767225600".to_owned());
     println!("cargo:rustc-env=BUILD_COMMIT_TIME={time}");
     let suffix = |feature, suffix| if env::var_os(feature).is_some() { suffix } else { "" };
-    let (next, fault) =
-        (suffix("CARGO_FEATURE_NEXT", "-next"), suffix("CARGO_FEATURE_DEBUG_FAULT", "+fault"));
+    let next = suffix("CARGO_FEATURE_NEXT", "-next");
+    let fault = suffix("CARGO_FEATURE_DEBUG_FAULT", "+fault");
     let release = env!("CARGO_PKG_VERSION");
     println!("cargo:rustc-env=BUILD_VERSION={release}{next}{fault} ({commit}, {profile})");
     println!("cargo:rerun-if-changed=src/build.rs");

@@ -20,7 +20,8 @@ fn staff(action: Action) -> Command {
 
 /// A sale with this many units, and one unpaid order by each of `orders` customers.
 fn hot_sale(units: u64, orders: u32) -> Memory {
-    let (product, sale) = (ProductId::new(1), SaleId::new(1));
+    let product = ProductId::new(1);
+    let sale = SaleId::new(1);
     let price = Money { amount: 15_000, currency: Currency::new("KRW").expect("three capitals") };
     let mut memory = Memory::new();
     memory.step(

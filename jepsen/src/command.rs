@@ -493,7 +493,8 @@ mod tests {
 
     /// The words of a shell line, for plain text and single quotes.
     fn words(line: &str) -> Vec<String> {
-        let (mut words, mut quoted) = (vec![String::new()], false);
+        let mut words = vec![String::new()];
+        let mut quoted = false;
         for c in line.chars() {
             let word = words.last_mut().expect("one at least");
             match c {

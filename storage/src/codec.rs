@@ -221,7 +221,8 @@ pub fn encode_command(command: &Command, level: Level) -> Bytes {
 pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     let (tag, version, body) = command_head(bytes)?;
     let ((actor, receipt, newcomer), used): (CommandEnvelope, usize) = decode_prefix(body)?;
-    let (mut fields, mut if_version) = (body.get(used..).unwrap_or_default(), None);
+    let mut fields = body.get(used..).unwrap_or_default();
+    let mut if_version = None;
     if version & HAS_IF_VERSION != 0 {
         let (seen, used) = decode_prefix(fields)?;
         (fields, if_version) = (fields.get(used..).unwrap_or_default(), Some(seen));

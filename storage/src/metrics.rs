@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn a_duration_is_in_its_bucket_and_all_above() {
-        let (mut registry, durations) = (Registry::default(), DurationHistogram::default());
+        let mut registry = Registry::default();
+        let durations = DurationHistogram::default();
         registry.register("took_seconds", "Test", durations.clone());
         for us in [250, 251, 60_000_000] {
             durations.observe(Duration::from_micros(us));

@@ -93,7 +93,8 @@ fn refresh_eight_tabs_three_nodes() {
     let cluster = Cluster::start(&[]);
     let tokens = logged_in(&cluster, "tabs@example.com");
     let body = json!({ "refresh_token": tokens["refresh_token"] });
-    let (cluster, body) = (&cluster, &body);
+    let cluster = &cluster;
+    let body = &body;
     let renewed: Vec<Response> = thread::scope(|scope| {
         let tabs = (0..8)
             .map(|tab| scope.spawn(move || post(cluster, tab % 3, "/v1/auth/refresh", None, body)));
@@ -377,6 +378,7 @@ fn a_customer_logs_in_with_a_mailed_code() {
     assert!(stdout(&asked).contains("again with --code"), "{}", stderr(&asked));
     let data = cluster.directory().join("data");
     let mailed = mailed_code(&[0, 1, 2].map(|at| data.join(cluster.name(at))), "ann@example.com");
-    let (first, again) = (login(&["--code", &mailed]), login(&["--code", &mailed]));
+    let first = login(&["--code", &mailed]);
+    let again = login(&["--code", &mailed]);
     assert_eq!((code(&first), code(&again)), (0, 1), "{}", stderr(&first));
 }

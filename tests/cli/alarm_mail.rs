@@ -23,7 +23,8 @@ fn eventually(cluster: &Cluster, line: &str) {
 /// Starts three nodes with an admin, a mail relay and the test clock.
 fn shop() -> (Cluster, Relay) {
     let flags = &["--test-clock", "--set=disk.slow=1h"][..];
-    let (cluster, relay) = (Cluster::start(&[0, 1, 2].map(|at| (at, flags))), Relay::start());
+    let cluster = Cluster::start(&[0, 1, 2].map(|at| (at, flags)));
+    let relay = Relay::start();
     std::fs::write(cluster.directory().join("password"), PASSWORD).expect("a file");
     let admin = "--email ann@example.com --password-file password --name Ann --phone 01012345678";
     eventually(&cluster, &format!("admin create {admin}"));

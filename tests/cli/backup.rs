@@ -25,7 +25,9 @@ fn join(cluster: &Cluster, at: usize) {
         let output = run(cluster.directory(), &[&["cluster"], verb, &remote].concat());
         (code(&output) == 0).then_some(())
     };
-    let (name, api, peer) = (cluster.name(at), cluster.api(at), &cluster.nodes[at].peer);
+    let name = cluster.name(at);
+    let api = cluster.api(at);
+    let peer = &cluster.nodes[at].peer;
     until("the node is added", || ask(&["add", "--name", name, "--api", api, "--peer", peer]));
     until("the node votes", || ask(&["promote", name]));
 }

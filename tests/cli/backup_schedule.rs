@@ -28,7 +28,8 @@ fn overdue_seconds(address: &str) -> u64 {
 #[test]
 fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
     let mut cluster = Cluster::start(&[0, 1, 2].map(|at| (at, &["--set=backup.dir=saved"][..])));
-    let (here, saved) = (cluster.directory().to_owned(), cluster.directory().join("saved"));
+    let here = cluster.directory().to_owned();
+    let saved = cluster.directory().join("saved");
     let ok = |line: &str| {
         let mut command = firstcome(&here, &line.split(' ').collect::<Vec<_>>());
         let output = command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key").output().expect("it");
@@ -59,7 +60,9 @@ fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
 
     cluster.nodes[1].forms_cluster = false;
     cluster.spawn(1);
-    let (url, api, peer) = (cluster.api(0), cluster.api(1), &cluster.nodes[1].peer);
+    let url = cluster.api(0);
+    let api = cluster.api(1);
+    let peer = &cluster.nodes[1].peer;
     let add = format!(
         "cluster add --name n2 --api {api} --peer {peer} --url http://{url} --key-file master.key"
     );

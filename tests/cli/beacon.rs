@@ -137,7 +137,8 @@ fn a_draw_waits_for_its_own_round_whatever_relays_send_and_whoever_leads() {
 
     cluster.kill(&[leader]);
     beacon.set_late(false);
-    let (draw, published) = (public.served(cluster.api(survivor)), beacon.round(round));
+    let draw = public.served(cluster.api(survivor));
+    let published = beacon.round(round);
     assert_eq!(draw["round"], round);
     assert_eq!(draw["beacon"]["public_key"], beacon.public_key());
     assert_eq!(draw["beacon_signature"], published["signature"]);
@@ -148,7 +149,8 @@ fn a_draw_waits_for_its_own_round_whatever_relays_send_and_whoever_leads() {
 
 #[test]
 fn a_round_comes_over_https_only_from_a_relay_whose_certificate_is_trusted() {
-    let (here, beacon) = (tempfile::tempdir().unwrap(), Beacon::new());
+    let here = tempfile::tempdir().unwrap();
+    let beacon = Beacon::new();
     let here = here.path();
     let (relay, authority) = beacon.https_relay("127.0.0.1");
     let (misnamed, other_authority) = beacon.https_relay("relay.example");

@@ -99,7 +99,8 @@ fn pictures_are_uploaded_in_order_and_kept_by_their_ids() {
     assert_eq!(shop.json("product list")["data"], json!([]));
 
     let lamp = shop.json(&format!("{create} white.png --alt On --tax 5.5 --sku L-1"));
-    let (off, on) = (&lamp["images"][0], &lamp["images"][1]);
+    let off = &lamp["images"][0];
+    let on = &lamp["images"][1];
     assert_eq!(json!([off["alt"], on["alt"], lamp["tax_basis_points"]]), json!(["Off", "On", 550]));
     let update = format!("product update {}", text(&lamp["id"]));
     assert_eq!(shop.json(&format!("{update} --name Light"))["images"], lamp["images"]);

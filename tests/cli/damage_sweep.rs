@@ -89,7 +89,8 @@ impl Shop {
         let mut scrubs = Vec::new();
         until("the node is healthy", || {
             std::thread::sleep(std::time::Duration::from_millis(300));
-            let (answers, cluster) = (self.check(at), &self.cluster);
+            let answers = self.check(at);
+            let cluster = &self.cluster;
             let found = Request::get("/v1/cluster/diagnosis")
                 .by(&cluster.admin)
                 .send(cluster.api(at))
@@ -112,12 +113,11 @@ impl Shop {
     fn run(&mut self, case: usize) {
         let draw = (case + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 20;
         let name = NEEDED.get(case % 5).copied().unwrap_or(SPARE[case / 5 % SPARE.len()]);
-        let (how, is_stopped, is_leader) = (
-            DAMAGES[case % 4],
-            (case + case / 20) % 2 == 1,
-            (case / 2 + case / 40).is_multiple_of(2),
-        );
-        let (at, before) = ((self.cluster.leader() + usize::from(!is_leader)) % 3, self.ids());
+        let how = DAMAGES[case % 4];
+        let is_stopped = (case + case / 20) % 2 == 1;
+        let is_leader = (case / 2 + case / 40).is_multiple_of(2);
+        let at = (self.cluster.leader() + usize::from(!is_leader)) % 3;
+        let before = self.ids();
         self.cluster.allow_repair(at);
         let file = until(name, || find(&self.cluster.data(at), name, draw));
         let title = format!(
@@ -181,7 +181,8 @@ fn damage(path: &Path, how: &str, draw: usize) {
 
 /// Returns the body of a response, or `None` if the node is unavailable.
 fn fetch(cluster: &Cluster, at: usize, path: &str) -> Option<Vec<u8>> {
-    let (mut stream, mut bytes) = (TcpStream::connect(cluster.api(at)).ok()?, Vec::new());
+    let mut stream = TcpStream::connect(cluster.api(at)).ok()?;
+    let mut bytes = Vec::new();
     stream.set_read_timeout(Some(PATIENCE)).ok()?;
     let request = format!(
         "GET {path} HTTP/1.1\r\nhost: shop\r\nconnection: close\r\nauthorization: Bearer {}\r\n\r\n",

@@ -90,7 +90,8 @@ fn deployed_settings_are_valid_and_their_ports_match() {
         let shown = command.arg("--config").arg(&file).output().expect("the program starts");
         assert_eq!(code(&shown), 0, "{}", stderr(&shown));
     }
-    let (settings, compose) = (read(&file), read(&deploy().join("compose.yaml")));
+    let settings = read(&file);
+    let compose = read(&deploy().join("compose.yaml"));
     let image = read(&deploy().join("Containerfile"));
     assert!(settings.contains("node.listen.api = \"0.0.0.0:8080\""), "{settings}");
     for node in 1..=3 {

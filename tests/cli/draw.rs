@@ -181,7 +181,8 @@ fn a_shop_that_cheats_and_signs_again_is_caught_by_a_receipt_or_a_witness() {
 
 #[test]
 fn each_change_fails_its_own_check() {
-    let (hash, forgeries) = ("ab".repeat(32), serde_json::from_str::<Value>(FORGERIES).unwrap());
+    let hash = "ab".repeat(32);
+    let forgeries = serde_json::from_str::<Value>(FORGERIES).unwrap();
     let old = &forgeries["thrown_again"];
     let old_round =
         json!({"beacon_signature": old["beacon_signature"], "randomness": old["randomness"]});
@@ -278,12 +279,15 @@ fn a_buyer_follows_real_draws_and_checks_them_again_without_the_shop() {
     }
     let sizes = "--variant S41=1 --variant S42=1 --opens-at +1h --opening draw";
     let sizes = shop.json(&format!("sale create --product {runner} --title Drop {sizes}"));
-    let (parent, large) = (sizes["id"].as_str().unwrap(), &sizes["variants"][1]["sale_id"]);
-    let (public, large) = (shop.sale("beacon"), large.as_str().unwrap());
+    let parent = sizes["id"].as_str().unwrap();
+    let large = &sizes["variants"][1]["sale_id"];
+    let public = shop.sale("beacon");
+    let large = large.as_str().unwrap();
     let receipts = [1, 2, 3].map(|buyer| shop.enter(large, buyer));
     shop.keep("entered.json", &receipts[2]);
     shop.enter(&public, 1);
-    let (home, page) = (shop.home().to_owned(), shop.page(parent));
+    let home = shop.home().to_owned();
+    let page = shop.page(parent);
     exits(&home, 75, &format!("{page} --receipt entered.json --save early"));
     exits(&home, 1, &shop.page(&format!("sal_{:026}", 1)));
 

@@ -54,7 +54,8 @@ impl<'s> Drop<'s> {
     /// It still verifies, but not strictly. Returns what the first place reads.
     #[track_caller]
     fn shows(&self, interventions: u64, named: &str) -> String {
-        let (home, page) = (self.shop.home(), self.shop.page(&self.sale));
+        let home = self.shop.home();
+        let page = self.shop.page(&self.sale);
         let printed = exits(home, 0, &format!("{page} --receipt {}.json", self.at(0, "id")));
         assert!(printed.split_once("Verified").expect("a verdict").1.contains(named), "{printed}");
         let strict =
@@ -152,7 +153,8 @@ fn a_sale_that_was_closed_before_its_draw_says_so_and_no_outcome_is_not_strictly
 #[test]
 fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
     let shop = DrawShop::start();
-    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    let drop = Drop::new(&shop, false);
+    let home = shop.home();
     let save = format!("{} --save kept", shop.page(&drop.sale));
     exits(home, 0, &save);
     drop.staff(&format!("order cancel --staff {}", drop.at(0, "order_id")), Some("intervention"));
@@ -188,7 +190,8 @@ fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
 #[test]
 fn verify_draw_lists_interventions_and_rejects_an_outcome_that_was_rolled_back() {
     let shop = DrawShop::start();
-    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    let drop = Drop::new(&shop, false);
+    let home = shop.home();
     let page = shop.page(&drop.sale);
     exits(home, 0, &format!("{page} --save first"));
     let order = drop.at(0, "order_id");
@@ -223,7 +226,8 @@ fn the_previous_release_verifies_an_outcome_with_acts() {
 #[test]
 fn a_busy_shop_is_not_accused_of_removing_its_outcome() {
     let shop = DrawShop::start();
-    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    let drop = Drop::new(&shop, false);
+    let home = shop.home();
     exits(home, 0, &format!("{} --save first", shop.page(&drop.sale)));
 
     for (status, exit, said) in

@@ -43,8 +43,10 @@ fn units(stock: &Value) -> Value {
 impl State {
     /// Applies an event as `docs/integrate/books.md` describes.
     fn read(&mut self, event: &Value) {
-        let (kind, data) = (text(&event["type"]), &event["data"]);
-        let (order, moved) = (text(&data["order_id"]), amount(&data["amount"]));
+        let kind = text(&event["type"]);
+        let data = &event["data"];
+        let order = text(&data["order_id"]);
+        let moved = amount(&data["amount"]);
         let mut add =
             |order: &str, amount| *self.received.entry(order.to_owned()).or_default() += amount;
         match kind.as_str() {
@@ -129,8 +131,9 @@ impl World {
         let weighted: Vec<_> =
             commands.iter().flat_map(|it| std::iter::repeat_n(it, it.0)).collect();
         let (_, path, body) = weighted[self.below(weighted.len())];
-        let (path, body, key) =
-            (format!("/v1/admin/{path}"), body.to_string(), self.random.to_string());
+        let path = format!("/v1/admin/{path}");
+        let body = body.to_string();
+        let key = self.random.to_string();
         let response =
             Request::post(&path, &body).by(&self.token).key(&key).send(&self.shop.address);
         assert!(response.expect("a response").status < 500);

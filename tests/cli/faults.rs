@@ -57,7 +57,8 @@ fn with_a_paused_majority_orders_get_504_and_a_retry_returns_the_real_outcome() 
         cluster.signal("STOP", &followers);
         let answers: Vec<(String, String, Response)> = thread::scope(|scope| {
             let asked = buyers.into_iter().enumerate().map(|(n, token)| {
-                let (cluster, body) = (&cluster, &body);
+                let cluster = &cluster;
+                let body = &body;
                 scope.spawn(move || {
                     let key = format!("round-{round}-{n}");
                     let ask = Request::post("/v1/orders", body).by(&token).key(&key);
@@ -234,14 +235,19 @@ fn a_killed_cluster_keeps_every_acknowledged_order() {
     let sale = cluster.sale(1_000_000, LONG_AGO);
     let body = one_unit(&sale);
     let tokens = cluster.customers(20_000);
-    let (next, acknowledged) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let next = AtomicUsize::new(0);
+    let acknowledged = AtomicUsize::new(0);
     let killed = AtomicBool::new(false);
 
     // By buyer's token: the acknowledged order, or nothing if there was no response.
     let mut bought: BTreeMap<&str, Option<Value>> = BTreeMap::new();
     thread::scope(|scope| {
-        let (cluster_now, tokens, body) = (&cluster, &tokens, &body);
-        let (next, acknowledged, killed) = (&next, &acknowledged, &killed);
+        let cluster_now = &cluster;
+        let tokens = &tokens;
+        let body = &body;
+        let next = &next;
+        let acknowledged = &acknowledged;
+        let killed = &killed;
         let buyers: Vec<_> = (0..BUYERS)
             .map(|n| {
                 scope.spawn(move || {
@@ -332,7 +338,8 @@ fn a_removed_node_ends_without_an_error() {
     let mut cluster = Cluster::start(&[]);
     let leader = cluster.leader();
     let at = (leader + 1) % 3;
-    let (id, url) = ((at + 1).to_string(), format!("http://{}", cluster.api(leader)));
+    let id = (at + 1).to_string();
+    let url = format!("http://{}", cluster.api(leader));
     let remove = ["cluster", "remove", &id, "--token", &cluster.admin, "--url", &url];
     let removed = run(cluster.directory(), &remove);
     assert_eq!(code(&removed), 0, "{}", stderr(&removed));

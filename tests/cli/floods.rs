@@ -16,7 +16,9 @@ fn trickle(address: &str, head: &str) -> (String, Duration) {
     let mut stream = TcpStream::connect(address).expect("a connection");
     stream.set_read_timeout(Some(Duration::from_millis(500))).expect("a timeout");
     stream.write_all(head.as_bytes()).expect("the head is sent");
-    let (start, mut said, mut part) = (Instant::now(), Vec::new(), [0; 1024]);
+    let start = Instant::now();
+    let mut said = Vec::new();
+    let mut part = [0; 1024];
     loop {
         assert!(start.elapsed() < PATIENCE, "the connection is still open");
         match stream.read(&mut part) {
@@ -81,8 +83,10 @@ fn flood_the_leader() -> bool {
     const FLOOD: Duration = Duration::from_secs(5);
     let cluster = Cluster::start(&[]);
     let leader = cluster.leader();
-    let (before, served) = (cluster.terms(), AtomicU32::new(0));
-    let (address, end) = (cluster.api(leader), Instant::now() + FLOOD);
+    let before = cluster.terms();
+    let served = AtomicU32::new(0);
+    let address = cluster.api(leader);
+    let end = Instant::now() + FLOOD;
     thread::scope(|scope| {
         for _ in 0..32 {
             scope.spawn(|| {

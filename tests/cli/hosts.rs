@@ -24,7 +24,8 @@ fn eventually(here: &Path, line: &str) -> String {
 /// Runs `init --hosts` for three hosts. Returns their addresses, their URLs and their start
 /// commands.
 fn init(here: &Path) -> ([String; 3], [String; 3], Vec<String>) {
-    let (hosts, (port, ports)) = ([(); 3].map(|()| own_host()), ports());
+    let hosts = [(); 3].map(|()| own_host());
+    let (port, ports) = ports();
     let line = format!("init --json --url shop.example --hosts {} {ports}", hosts.join(","));
     let written: Value = serde_json::from_str(&ok(here, &line)).expect("JSON");
     let urls = hosts.each_ref().map(|host| format!("https://{host}:{port}"));
@@ -81,7 +82,8 @@ fn a_login_remembers_the_node_urls_and_the_certificate_authority() {
     eventually(here, "cluster status");
 
     // Release 0.3.0 wrote no such field.
-    let (new, mut old) = (read(), read());
+    let new = read();
+    let mut old = read();
     old["sessions"][&urls[0]].as_object_mut().expect("a session").remove("tls");
     std::fs::write(&file, old.to_string()).expect("it is written");
     eventually(here, &format!("whoami --url {} --ca certs/ca.pem", urls[1]));

@@ -39,8 +39,10 @@ fn start_command(printed: &str) -> &str {
 #[test]
 fn one_node_starts_without_relay_or_provider_and_prints_a_link_until_it_has_an_admin() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, (port, ports)) = (here.path(), ports());
-    let (address, url) = (format!("127.0.0.1:{port}"), format!("--url http://127.0.0.1:{port}"));
+    let here = here.path();
+    let (port, ports) = ports();
+    let address = format!("127.0.0.1:{port}");
+    let url = format!("--url http://127.0.0.1:{port}");
     let printed = ok(here, &format!("init {ports}"));
     let files = ["Caddyfile", "cluster.toml", "data", "firstcome@.service", "master.key"];
     assert_eq!(names(here), files);
@@ -103,7 +105,8 @@ fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
     let lamp = ok(here, &format!("{lamp} --url {base}"));
 
     let post = |path: &str, token: Option<&str>, body: Value| {
-        let (body, key) = (body.to_string(), path.replace('/', "-"));
+        let body = body.to_string();
+        let key = path.replace('/', "-");
         let request = Request::post(path, &body).key(&key);
         let request = token.map_or(request, |token| request.by(token));
         let reply = until(path, || request.send(address).ok().filter(|it| it.status < 500));
@@ -138,14 +141,16 @@ fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
 #[test]
 fn three_nodes_start_with_one_command_from_anywhere_and_each_takes_the_link() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, (port, ports)) = (here.path(), ports());
+    let here = here.path();
+    let (port, ports) = ports();
     let line = format!("init --nodes 3 --url Shop.Example {ports} --set node.stop_grace=0s --dir");
     let arguments: Vec<_> = line.split(' ').chain(["new/my shop"]).collect();
     let printed = stdout(&run(here, &arguments));
     let mut cluster = Started::run(here, start_command(&printed), "log");
     let (base, token) = cluster.link();
     assert_eq!(base, "https://shop.example");
-    let (body, addresses) = (format!(r#"{{"token":"{token}"}}"#), [0, 1, 2].map(|at| port + at));
+    let body = format!(r#"{{"token":"{token}"}}"#);
+    let addresses = [0, 1, 2].map(|at| port + at);
     let addresses = addresses.map(|port| format!("127.0.0.1:{port}"));
     for address in &addresses {
         let check = || Request::post("/v1/auth/setup/checks", &body).send(address).ok();

@@ -19,9 +19,10 @@ use crate::support::transcript::own_host;
 /// Starts a TCP server that accepts every SMTP command. Returns its port and its connection
 /// counter.
 fn server() -> (u16, Arc<AtomicUsize>) {
-    let (listener, calls) =
-        (TcpListener::bind("127.0.0.1:0").expect("a port"), Arc::new(AtomicUsize::new(0)));
-    let (port, counted) = (listener.local_addr().expect("an address").port(), Arc::clone(&calls));
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let calls = Arc::new(AtomicUsize::new(0));
+    let port = listener.local_addr().expect("an address").port();
+    let counted = Arc::clone(&calls);
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
             counted.fetch_add(1, Ordering::SeqCst);
@@ -61,8 +62,9 @@ struct Shop {
 
 impl Shop {
     fn start() -> Self {
-        let (here, host, (acme, acme_calls)) =
-            (tempfile::tempdir().expect("a directory"), own_host(), server());
+        let here = tempfile::tempdir().expect("a directory");
+        let host = own_host();
+        let (acme, acme_calls) = server();
         let [https, http] = free_ports(2)[..] else { unreachable!() };
         // Outside production, so that the clock can be moved.
         let init = format!(
@@ -77,8 +79,8 @@ impl Shop {
         let written: Value = serde_json::from_str(&ok(here.path(), &init)).expect("JSON");
         let start =
             format!("{} --test-clock", written["start_command"].as_str().expect("a command"));
-        let (api, remote) =
-            (format!("{host}:7400"), format!("--url http://{host}:7400 --key-file a/master.key"));
+        let api = format!("{host}:7400");
+        let remote = format!("--url http://{host}:7400 --key-file a/master.key");
         let mut shop = Self { node: None, init, start, remote, api, acme_calls, here };
         shop.run();
         shop
@@ -114,7 +116,8 @@ impl Shop {
 #[test]
 fn a_token_lets_one_host_join_and_each_error_explains_its_fix() {
     let shop = Shop::start();
-    let (here, host) = (shop.here.path(), own_host());
+    let here = shop.here.path();
+    let host = own_host();
     let finished: Value = serde_json::from_str(&ok(here, &shop.init)).expect("JSON");
     let [token, late] = [0, 1].map(|at| finished["tokens"][at].as_str().expect("a token"));
     assert!(finished["setup_url"].as_str().expect("a link").contains("/setup?token="));
@@ -122,8 +125,8 @@ fn a_token_lets_one_host_join_and_each_error_explains_its_fix() {
     shop.refuses(&format!("{host} {token}"), token, "other users can see arguments");
     shop.refuses(&host, &token.replacen('_', "_A", 1), "was altered");
     let other_shop = Shop::start();
-    let (stranger, theirs) =
-        (other_shop.ok("cluster invite"), other_shop.api.replace(":7400", ":7410"));
+    let stranger = other_shop.ok("cluster invite");
+    let theirs = other_shop.api.replace(":7400", ":7410");
     drop(other_shop);
     shop.refuses(&host, stranger.trim(), &format!("{theirs}: "));
     let listener = TcpListener::bind((host.as_str(), 7410)).expect("the port");
@@ -167,7 +170,8 @@ fn a_token_lets_one_host_join_and_each_error_explains_its_fix() {
 #[test]
 fn a_revoked_token_is_refused_and_an_uninstalled_host_can_join_again() {
     let shop = Shop::start();
-    let (here, host) = (shop.here.path(), own_host());
+    let here = shop.here.path();
+    let host = own_host();
     let invite = || serde_json::from_str::<Value>(&shop.ok("cluster invite --json")).expect("JSON");
     let [revoked, first, second] = [(); 3].map(|()| invite());
     let [id, token] = ["id", "token"].map(|field| revoked[field].as_str().expect(field));
@@ -264,7 +268,8 @@ fn an_invalid_domain_name_is_refused_and_a_differing_setting_only_causes_advice(
 
 #[test]
 fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
-    let (here, host) = (tempfile::tempdir().expect("a directory"), own_host());
+    let here = tempfile::tempdir().expect("a directory");
+    let host = own_host();
     let _taken = TcpListener::bind((host.as_str(), 7410)).expect("the port");
     let init = format!("init --dir a --address {host} --accept-acme-terms --url");
     for (rest, exit, words) in [
@@ -284,7 +289,8 @@ fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
 
 #[test]
 fn a_restored_copy_contacts_no_external_service_unless_it_keeps_the_connections() {
-    let (mut shop, (relay, relay_calls)) = (Shop::start(), server());
+    let mut shop = Shop::start();
+    let (relay, relay_calls) = server();
     let here = shop.here.path().to_owned();
     shop.ok(&format!(
         "connection set smtp --host 127.0.0.1 --port {relay} --tls none --from a@shop.example"

@@ -125,11 +125,15 @@ fn key_rotation_overlap_no_401() {
         .send(&addresses[0]);
     let first = first.expect("an answer");
     assert_eq!(first.status, 201, "{first:?}");
-    let (stop, answers) = (AtomicBool::new(false), AtomicUsize::new(0));
+    let stop = AtomicBool::new(false);
+    let answers = AtomicUsize::new(0);
 
     std::thread::scope(|scope| {
-        let (stop, answers, buyers, addresses, sale) =
-            (&stop, &answers, &buyers, &addresses, &sale);
+        let stop = &stop;
+        let answers = &answers;
+        let buyers = &buyers;
+        let addresses = &addresses;
+        let sale = &sale;
         let buying = scope.spawn(move || {
             let body = one_unit(sale);
             let mut seen = std::collections::BTreeMap::<u16, usize>::new();
@@ -137,7 +141,8 @@ fn key_rotation_overlap_no_401() {
                 if stop.load(Ordering::Relaxed) {
                     break;
                 }
-                let (buyer, at) = (&buyers[number % buyers.len()], number % addresses.len());
+                let buyer = &buyers[number % buyers.len()];
+                let at = number % addresses.len();
                 let key = format!("order-{number}");
                 let ask = Request::post("/v1/orders", &body).by(buyer).key(&key);
                 // A node that is being restarted gives no answer.

@@ -252,7 +252,9 @@ fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on
     shop.shows_what_it_did("audit-log");
 
     // A receipt, a password, a session and an API key.
-    let (admin, customer, empty) = (&shop.admin, &shop.customer, &json!({}));
+    let admin = &shop.admin;
+    let customer = &shop.customer;
+    let empty = &json!({});
     let line = json!({"sale_id": shop.facts["sale"], "quantity": 1});
     let buy = json!({"lines": [line], "address": shop.facts["address"]}).to_string();
     let again = shop.send(Request::post("/v1/orders", &buy).by(customer).key("before-the-upgrade"));
@@ -348,7 +350,9 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
     let _node = shop.start();
     let sale = text(&shop.facts["sale"]);
     let lamp = shop.order("paid")["lines"][0]["product_id"].clone();
-    let (lamp, paid, unpaid) = (text(&lamp), shop.id("paid"), shop.id("payment_pending"));
+    let lamp = text(&lamp);
+    let paid = shop.id("paid");
+    let unpaid = shop.id("payment_pending");
     let kim = format!("--subject {}", text(&shop.facts["customer"]));
     let product = "product create --name Print --stock 1 --price";
     for line in [

@@ -82,7 +82,8 @@ fn the_old_directory_stays_at_level_2_until_it_is_finalized_and_its_shop_goes_on
     let picture = format!("/v1/images/{}", text(&shop.facts["picture"]));
     assert_eq!(Reader::new(&shop.address).get(&picture).expect("an answer"), 200);
 
-    let (members, unused) = (shop.sale("members"), text(&shop.facts["unused_code"]));
+    let members = shop.sale("members");
+    let unused = text(&shop.facts["unused_code"]);
     let buy = format!("order create --sale {members} --access-code {unused} --address-later");
     shop.run(&buy);
     assert!(stderr(&shop.output(&buy)).contains("access_code_invalid"), "it had one use");
@@ -109,7 +110,8 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
         ["drop", "members", "shirts", "medium", "large"].map(|name| shop.sale(name));
     let [lamp, size] = ["lamp", "medium"].map(|name| text(&shop.facts["products"][name]));
     let message = json!({"to": "all", "subject": "Late", "text": "We are sorry."});
-    let (admin, kim) = (&shop.admin, &shop.customer);
+    let admin = &shop.admin;
+    let kim = &shop.customer;
     for (by, path, body) in [
         (admin, format!("admin/sales/{drop}/messages"), message.clone()),
         (admin, format!("admin/products/{lamp}/messages"), message),
@@ -136,7 +138,8 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
             json!({"lines": [{"sale_id": drop, "quantity": 1}]}),
         ),
     ] {
-        let (path, body) = (format!("/v1/{path}"), body.to_string());
+        let path = format!("/v1/{path}");
+        let body = body.to_string();
         let key = path.replace('/', "-");
         let refused = Request::post(&path, &body).by(by).key(&key).send(&shop.address);
         let refused = refused.expect("an answer");
@@ -149,7 +152,8 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
     shop.is_unavailable("settings set line_mails=true");
     shop.is_unavailable(&format!("product update {lamp} --cancel-until 2090-01-01T00:00:00Z"));
 
-    let (draw, later) = (shop.sale("collecting"), text(&shop.facts["in_three_days"]));
+    let draw = shop.sale("collecting");
+    let later = text(&shop.facts["in_three_days"]);
     let put_off = stderr(&shop.output(&format!("sale update {draw} --opens-at {later}")));
     assert!(put_off.contains("sale_open"), "as in the old release: {put_off}");
     shop.shows_what_it_did("nothing is left out");
@@ -193,7 +197,8 @@ fn the_old_draw_is_put_off_and_drawn_with_its_old_receipts() {
     let mut shop = Shop::unpack(2);
     let node = shop.start();
     shop.run("upgrade finalize");
-    let (sale, later) = (shop.sale("collecting"), text(&shop.facts["in_three_days"]));
+    let sale = shop.sale("collecting");
+    let later = text(&shop.facts["in_three_days"]);
     let path = format!("/v1/sales/{sale}/draw");
     let before = &shop.facts["staff_saw"][&path];
     shop.run(&format!("sale update {sale} --opens-at {later}"));

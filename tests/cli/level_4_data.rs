@@ -49,7 +49,8 @@ impl Shop {
             "--set=node.listen.http=127.0.0.1:0",
             "--set=node.listen.https=127.0.0.1:0",
         ]);
-        let (now, old) = (|| self.get("/v1/cluster/certs"), &self.facts["certificates"]);
+        let now = || self.get("/v1/cluster/certs");
+        let old = &self.facts["certificates"];
         let served = |all: &Value| all["members"][0]["certificates"][0]["fingerprint"].clone();
         let fingerprint = until("it is served", || Some(served(&now())).filter(Value::is_string));
         assert_eq!(fingerprint, served(old));

@@ -241,7 +241,8 @@ fn old_payments_are_completed_paid_back_or_expired() {
 /// Completes the open returns, withdrawals and deliveries.
 pub(crate) fn completes_returns(level: u64) {
     let (shop, node) = upgraded(level);
-    let (admin, empty) = (&shop.admin, &json!({}));
+    let admin = &shop.admin;
+    let empty = &json!({});
     // The old release mailed this code for the order `delivered`.
     let withdrawal = shop.facts["withdrawal"].to_string();
     shop.send(

@@ -70,8 +70,9 @@ struct Shop {
 
 impl Shop {
     fn start() -> Self {
-        let (dir, address, relay) =
-            (tempfile::tempdir().expect("a directory"), own_host(), Relay::start());
+        let dir = tempfile::tempdir().expect("a directory");
+        let address = own_host();
+        let relay = Relay::start();
         let here = dir.path();
         let [https, http, no_authority] = free_ports(3)[..] else { unreachable!() };
         let init = format!(
@@ -135,7 +136,8 @@ fn a_new_host_makes_backups_and_a_repeated_init_refuses_flags_that_it_would_igno
 #[test]
 fn a_lost_shop_is_restored_from_only_its_backup_and_master_key() {
     let mut shop = Shop::start();
-    let (here, address) = (&shop.here.path().to_owned(), own_host());
+    let here = &shop.here.path().to_owned();
+    let address = own_host();
     let restore = init_from("b", &address, "keep");
     let refused = |line: &str, wanted: i32, words: &str| {
         let (exit, printed) = attempt(here, line);
@@ -189,7 +191,8 @@ fn a_lost_shop_is_restored_from_only_its_backup_and_master_key() {
 #[test]
 fn a_rehearsal_restore_runs_beside_the_shop_with_all_outbound_connections_disabled() {
     let shop = Shop::start();
-    let (here, address) = (shop.here.path(), own_host());
+    let here = shop.here.path();
+    let address = own_host();
     let webhook = "webhook create --to http://127.0.0.1:1/events --event order.paid";
     ok(here, &shop.host().line(webhook, false));
     ok(here, &shop.host().line("backup save shop.backup", false));
@@ -217,7 +220,8 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
     const ROUNDS: u32 = 12;
     let mut shop = Shop::start();
     shop.host = None;
-    let (here, address) = (shop.here.path(), own_host());
+    let here = shop.here.path();
+    let address = own_host();
     let began = Instant::now();
     json(here, &init_from("whole", &address, "keep"));
     let whole: Duration = began.elapsed();
@@ -248,11 +252,13 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
 #[test]
 fn a_restore_in_place_keeps_the_old_settings_and_the_later_versions_of_the_key() {
     let mut shop = Shop::start();
-    let (here, address) = (&shop.here.path().to_owned(), shop.host().address.clone());
+    let here = &shop.here.path().to_owned();
+    let address = shop.host().address.clone();
     shop.host = None;
     ok(here, "keys add a/master.key");
     let read = |file: &str| fs::read_to_string(here.join(file)).expect(file);
-    let (key, settings) = (read("a/master.key"), read("a/cluster.toml"));
+    let key = read("a/master.key");
+    let settings = read("a/cluster.toml");
     fs::rename(here.join("a/data/n1"), here.join("evidence")).expect("the data");
 
     let written = json(here, &init_from("a", &address, "keep"));
@@ -264,8 +270,10 @@ fn a_restore_in_place_keeps_the_old_settings_and_the_later_versions_of_the_key()
 #[test]
 fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let mut shop = Shop::start();
-    let (here, address) = (&shop.here.path().to_owned(), own_host());
-    let (original, written) = (shop.host().address.clone(), json(here, &shop.init));
+    let here = &shop.here.path().to_owned();
+    let address = own_host();
+    let original = shop.host().address.clone();
+    let written = json(here, &shop.init);
     shop.host = None;
     assert!(
         Command::new("cp").args(["-a", "a", "b"]).current_dir(here).status().expect("cp").success()

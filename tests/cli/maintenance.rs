@@ -16,7 +16,8 @@ fn no_connection_fails_in_a_rolling_restart() {
     let grace: &[&str] = &["--set=node.stop_grace=5s"];
     let mut cluster = Cluster::start(&[(0, grace), (1, grace), (2, grace)]);
     let sale = cluster.sale(1_000_000, "2026-01-01T00:00:00Z");
-    let (order, directory) = (one_unit(&sale), cluster.directory().to_owned());
+    let order = one_unit(&sale);
+    let directory = cluster.directory().to_owned();
     let [bought, retried, while_draining] = [const { AtomicU64::new(0) }; 3];
     let is_over = AtomicBool::new(false);
     let buy_at = |node: String| {

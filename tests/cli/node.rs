@@ -472,7 +472,8 @@ fn a_node_that_moved_is_found_at_its_new_address() {
     cluster.kill(&[away]);
     let file = cluster.directory().join("cluster.toml");
     let settings = std::fs::read_to_string(&file).expect("the settings");
-    let (old, port) = (cluster.nodes[away].peer.clone(), free_ports(1)[0]);
+    let old = cluster.nodes[away].peer.clone();
+    let port = free_ports(1)[0];
     let peer = format!("127.0.0.1:{port}");
     std::fs::write(&file, settings.replace(&old, &peer)).expect("the settings");
     cluster.spawn(away);

@@ -79,7 +79,8 @@ fn no_value_of_any_argument_exits_as_a_bug() {
 fn lines() -> Vec<Vec<OsString>> {
     let mut tree = firstcome_cli::command_line();
     tree.build();
-    let (mut seen, mut lines) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut lines = Vec::new();
     let mut all = verbs(&tree, &[]);
     // So that the arguments that all share meet a node.
     all.sort_by_key(|(words, _)| words.join(" ") != "order list");

@@ -49,7 +49,8 @@ fn orders_leave_only_once_a_majority_has_them_and_every_node_and_backup_gets_the
     succeeded(ask(&cluster, 0, "clock advance 200h"));
 
     let leader = cluster.leader();
-    let (broken, down) = ((leader + 1) % 3, (leader + 2) % 3);
+    let broken = (leader + 1) % 3;
+    let down = (leader + 2) % 3;
     cluster.kill(&[down]);
     fs::write(folder(broken), "").expect("a file in the way");
     let set = "settings set order_retention_seconds=86400 ledger_retention_seconds=86400";

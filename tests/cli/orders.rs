@@ -133,7 +133,8 @@ fn an_order_is_corrected_by_its_number() {
     let lamp = shop.lamp();
     let token =
         |role: &str| stdout(&run(shop.here.path(), &["token", "--role", role])).trim().to_owned();
-    let (buyer, stranger) = (token("customer"), token("customer"));
+    let buyer = token("customer");
+    let stranger = token("customer");
     let create = format!("order create --product {lamp} --address-later --token {buyer}");
     let changed = shop.exits(1, &format!("{create} --expected-total 1.25EUR"));
     assert!(changed.contains("price_changed"), "{changed}");
@@ -249,7 +250,8 @@ fn a_short_hold_is_committed_packed_and_delivered() {
     shop.exits(0, "settings set pay_within_seconds=432000");
     let create = format!("order create --product {} --address {HOME} --short-hold", shop.lamp());
     let held = shop.json(&create);
-    let (id, order) = (held["id"].as_str().unwrap(), held["number"].as_str().unwrap());
+    let id = held["id"].as_str().unwrap();
+    let order = held["number"].as_str().unwrap();
     let listed = shop.exits(0, "order list --staff --reservation true");
     assert!(listed.contains(&format!("{order}  payment_pending (reservation)")), "{listed}");
     assert!(!shop.exits(0, "order awaited").contains(order));

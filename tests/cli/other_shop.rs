@@ -44,7 +44,8 @@ impl Buyer<'_> {
             page.split(['?', '#']).next().filter(|it| it.starts_with("/orders/ord_"))?.to_owned();
         let url = until("the link is shown", || {
             self.submit(&format!("{page}/payments"), "provider=external&key=pay");
-            let (path, token) = (format!("{page}/checkout"), self.token);
+            let path = format!("{page}/checkout");
+            let token = self.token;
             let text = Request::get(&path).in_browser_of(token).text_from(self.node()).ok()?;
             Some(
                 text.split_once("class=\"button big\" href=\"")?
@@ -65,7 +66,8 @@ fn the_other_shop_sells_exactly_the_stock_despite_a_leader_crash_and_lost_respon
     let flags = ["--test-clock", "--set=webhooks.private_networks=127.0.0.0/8"];
     let mut cluster = Cluster::start(&[(0, &flags), (1, &flags), (2, &flags)]);
     let nodes: Vec<_> = (0..3).map(|at| cluster.api(at).to_owned()).collect();
-    let (directory, admin) = (cluster.directory().to_owned(), cluster.admin.clone());
+    let directory = cluster.directory().to_owned();
+    let admin = cluster.admin.clone();
     let staff = |line: &str| {
         ok(&directory, &format!("{line} --key-file master.key --url http://{}", nodes[0]))
     };
@@ -108,7 +110,8 @@ fn the_other_shop_sells_exactly_the_stock_despite_a_leader_crash_and_lost_respon
     (faults[7], faults[19], faults[30], faults[40]) =
         (Fault::Lost, Fault::Late(300), Fault::Page(502), Fault::Twice);
     woo.books().faults = faults;
-    let (next, leader) = (AtomicUsize::new(LATE), cluster.leader());
+    let next = AtomicUsize::new(LATE);
+    let leader = cluster.leader();
     std::thread::scope(|scope| {
         for _ in 0..12 {
             scope.spawn(|| {

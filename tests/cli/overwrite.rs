@@ -45,7 +45,8 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
             ("data/n3/order-archive/part", "a node's data"),
             ("link", "a node's data"),
         ] {
-            let (before, refused) = (read(file), save(file));
+            let before = read(file);
+            let refused = save(file);
             assert_eq!(code(&refused), 64, "{command}: {file}");
             assert!(stderr(&refused).contains(content), "{}", stderr(&refused));
             assert!(read(file) == before, "{command} has changed {file}");
@@ -60,7 +61,8 @@ fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
                 until("the backup is saved", || (code(&save("shop.backup")) == 0).then_some(()));
             }
         } else {
-            let (before, refused) = (read("shop.backup"), save("shop.backup"));
+            let before = read("shop.backup");
+            let refused = save("shop.backup");
             assert!(
                 code(&refused) == 64 && stderr(&refused).contains("holds a backup"),
                 "{command}"

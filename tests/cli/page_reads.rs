@@ -31,9 +31,12 @@ fn cost(address: &str, mut page: impl FnMut(usize)) -> u64 {
 #[test]
 fn a_page_at_a_follower_needs_one_read_index() {
     let cluster = Cluster::start(&[(0, OFF), (1, OFF), (2, OFF)]);
-    let (sale, buyer) = (cluster.sale(5, "2026-01-01T00:00:00Z"), &cluster.customers(1)[0]);
-    let (leader, admin) = (cluster.leader(), &cluster.admin);
-    let (follower, body) = (cluster.api((leader + 1) % 3), one_unit(&sale));
+    let sale = cluster.sale(5, "2026-01-01T00:00:00Z");
+    let buyer = &cluster.customers(1)[0];
+    let leader = cluster.leader();
+    let admin = &cluster.admin;
+    let follower = cluster.api((leader + 1) % 3);
+    let body = one_unit(&sale);
     let order = until("the order is placed", || {
         let order = Request::post("/v1/orders", &body).by(buyer).key("one").send(follower);
         order.ok().filter(|order| order.status == 201)
@@ -73,7 +76,8 @@ fn a_page_at_a_follower_needs_one_read_index() {
             "name": format!("Chair {number}"), "no_shipping": true, "stock": 1,
             "price": {"amount": 15000, "currency": "KRW"},
         });
-        let (body, key) = (body.to_string(), format!("chair-{number}"));
+        let body = body.to_string();
+        let key = format!("chair-{number}");
         let create = Request::post("/v1/admin/products", &body).by(admin).key(&key);
         let chair = create.send(cluster.api(leader)).expect("a product");
         let path = format!("/console/products/{}", chair.text("id"));

@@ -78,7 +78,8 @@ fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel()
         shop.exits(0, &format!("order pay {number}"));
         number
     };
-    let (kept, canceled) = (buy(), buy());
+    let kept = buy();
+    let canceled = buy();
     shop.exits(64, &format!("order cancel {canceled} --scrap"));
     shop.exits(0, &format!("order cancel {canceled} --staff --scrap"));
     let stock = &shop.json(&format!("product show {lamp}"))["stock"];

@@ -170,7 +170,8 @@ fn a_node_that_waits_to_be_added_picks_up_its_corrected_certificate() {
     std::fs::remove_dir_all(here.join("data/n3")).expect("its data");
     cluster.nodes[2].forms_cluster = false;
     cluster.spawn(2);
-    let (api, peer) = (cluster.api(2), &cluster.nodes[2].peer);
+    let api = cluster.api(2);
+    let peer = &cluster.nodes[2].peer;
     let add = format!("cluster add --name n3 --api {api} --peer {peer} --url {n1}");
     let why = "the certificate is for node 3, not for node 4";
     until(why, || stderr(&ask(here, &add)).contains(why).then_some(()));

@@ -97,10 +97,13 @@ fn buy_beside_reads() -> bool {
     cluster.leader();
     let before = cluster.terms();
 
-    let (all_read, over) = (Barrier::new(3 * READERS_PER_NODE + 1), AtomicBool::new(false));
+    let all_read = Barrier::new(3 * READERS_PER_NODE + 1);
+    let over = AtomicBool::new(false);
     let (bought, read) = thread::scope(|scope| {
         let readers = (0..3 * READERS_PER_NODE).map(|number| {
-            let (cluster, all_read, over) = (&cluster, &all_read, &over);
+            let cluster = &cluster;
+            let all_read = &all_read;
+            let over = &over;
             scope.spawn(move || read_until(over, all_read, cluster.api(number % 3), number))
         });
         let readers: Vec<_> = readers.collect();

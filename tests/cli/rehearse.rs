@@ -207,10 +207,8 @@ fn bad_flags_are_refused_before_anything_starts() {
     let here = tempfile::tempdir().expect("a directory");
     let mock = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = mock.local_addr().expect("an address");
-    let (url, port) = (
-        format!("--set payments.toss.url=http://{address}"),
-        format!("--set mail.smtp.port={}", address.port()),
-    );
+    let url = format!("--set payments.toss.url=http://{address}");
+    let port = format!("--set mail.smtp.port={}", address.port());
     for (flags, exit, message) in [
         ("--buyers 0", 64, "from 1 to 100000"),
         ("--watchers 5", 64, "--pages"),

@@ -98,7 +98,8 @@ fn the_only_node_is_closed_if_its_log_archive_is_ahead() {
     let start =
         || serving(firstcome(here.path(), &[SERVE, &["--set=backup.archive_dir=a"]].concat()));
     assert_eq!(terminate(start().0), 0);
-    let (data, copy) = (here.path().join("data"), here.path().join("copy"));
+    let data = here.path().join("data");
+    let copy = here.path().join("copy");
     assert!(Command::new("cp").arg("-a").arg(&data).arg(&copy).status().unwrap().success());
     let (node, address, _log) = start();
     ok(
@@ -151,7 +152,8 @@ fn the_only_node_drops_damaged_old_entries_and_backs_up_after_the_gap_in_its_arc
 
 #[test]
 fn a_repair_is_mailed_happens_once_a_day_and_keeps_the_old_files_for_two_weeks() {
-    let ((mut cluster, sale), relay) = (shop(), Relay::start());
+    let (mut cluster, sale) = shop();
+    let relay = Relay::start();
     fs::write(cluster.directory().join("password"), "a long and rare phrase 81").unwrap();
     cluster.insist("admin create --email ann@example.com --password-file password --name Ann --phone 01012345678");
     cluster.insist(&format!(
@@ -233,7 +235,8 @@ fn two_damaged_nodes_wait_and_the_third_can_be_recovered() {
 fn nodes_whose_directories_were_all_deleted_confirm_nothing_and_still_give_a_backup() {
     let (mut cluster, sale) = shop();
     (0..3).for_each(|at| delete_directory(&cluster, at));
-    let (buyer, body) = (cluster.customers(1).remove(0), one_unit(&sale));
+    let buyer = cluster.customers(1).remove(0);
+    let body = one_unit(&sale);
     for at in 0..3 {
         cluster.doctor_says(at, "may hold the last copy");
         cluster.doctor_says(at, "it may have lost its files too");

@@ -29,7 +29,8 @@ fn a_command_that_adds_units_or_time_takes_effect_once_for_each_key() {
         format!("order extend {order} --add 10m"),
     ];
     for (number, command) in commands.iter().enumerate() {
-        let (before, line) = (state(), format!("{command} --key change-{number}"));
+        let before = state();
+        let line = format!("{command} --key change-{number}");
         shop.exits(0, &line);
         let after = state();
         assert_ne!(after, before, "{line}");

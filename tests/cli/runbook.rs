@@ -147,7 +147,8 @@ fn without_sudo(command: &str) -> &str {
 
 /// Runs the commands of a runbook page. Its script in `tests/runbook` stages the faults between them.
 fn rehearse(name: &str) {
-    let (here, network) = (tempfile::tempdir().expect("a directory"), own_network());
+    let here = tempfile::tempdir().expect("a directory");
+    let network = own_network();
     let file = format!("{RUNBOOK}/{name}.md");
     let page = fs::read_to_string(&file).expect("the page");
     let script = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the page's script");

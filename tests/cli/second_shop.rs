@@ -20,10 +20,11 @@ fn service(here: &Path) -> String {
 fn the_service_does_not_bootstrap_again_after_its_data_is_lost() {
     for (by_hand, lost) in [(false, "data"), (true, "data/n1")] {
         let here = tempfile::tempdir().expect("a directory");
-        let (here, (port, ports)) = (here.path(), ports());
+        let here = here.path();
+        let (port, ports) = ports();
         ok(here, &format!("init {ports}"));
-        let (service, manual) =
-            (service(here), "firstcome serve --config cluster.toml --bootstrap");
+        let service = service(here);
+        let manual = "firstcome serve --config cluster.toml --bootstrap";
         let mut first = Started::run(here, if by_hand { manual } else { &service }, "first.log");
         first.link();
         assert_eq!(terminate(first.process), 0);

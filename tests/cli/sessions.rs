@@ -81,7 +81,8 @@ fn login_keeps_trying_while_the_node_is_busy() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     std::fs::write(here.join("password.txt"), "vXq9-kfz \n").expect("a file");
-    let (tries, usual) = (AtomicU32::new(0), node(&["a0"]));
+    let tries = AtomicU32::new(0);
+    let usual = node(&["a0"]);
     let node = StandIn::start(move |asked| match tries.fetch_add(1, Ordering::Relaxed) {
         0 | 1 => problem(503, "auth_busy"),
         _ => usual(asked),
@@ -169,7 +170,8 @@ fn a_server_that_is_no_member_never_gets_a_token() {
 fn a_session_holds_for_every_url_of_its_login() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    let (first, second) = (StandIn::start(node(&["a1"])), StandIn::start(node(&["a1"])));
+    let first = StandIn::start(node(&["a1"]));
+    let second = StandIn::start(node(&["a1"]));
     std::fs::write(here.join("password.txt"), "vXq9-kfz \n").expect("a file");
     let ann = "--email ann@example.com --password-file password.txt";
     ok(here, &format!("login {ann} --url {},{}", first.url, second.url));
@@ -182,7 +184,8 @@ fn a_session_holds_for_every_url_of_its_login() {
 #[test]
 fn a_command_without_a_url_names_the_shop_of_the_last_login() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, node) = (here.path(), StandIn::start(node(&["a0"])));
+    let here = here.path();
+    let node = StandIn::start(node(&["a0"]));
     log_in(here, &node);
     for arguments in [&["order", "list"][..], &["order", "list", "--json"]] {
         let output = run(here, arguments);
@@ -269,7 +272,8 @@ fn a_session_is_not_renewed_on_a_full_disk() {
 fn two_processes_that_refresh_at_once_both_go_on() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    let (both, inner) = (Barrier::new(2), node(&["a1"]));
+    let both = Barrier::new(2);
+    let inner = node(&["a1"]);
     // Neither refresh is answered before the other has been asked for.
     let node = StandIn::start(move |asked| {
         if asked.line == "POST /v1/auth/refresh" {

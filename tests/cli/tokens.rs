@@ -46,7 +46,8 @@ impl KeyServer {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let port = listener.local_addr().expect("its address").port();
         let set = Arc::new(Mutex::new(Some(set)));
-        let (config, shared) = (Arc::new(config), Arc::clone(&set));
+        let config = Arc::new(config);
+        let shared = Arc::clone(&set);
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 let set = shared.lock().expect("the key set").clone();

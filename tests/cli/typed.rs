@@ -109,7 +109,8 @@ fn text_from_a_server_cannot_control_the_terminal() {
 /// The address of a server that gives its first two connections this response, whatever they send.
 fn answering(status: &str, body: &Value) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (address, body) = (listener.local_addr().expect("an address"), body.to_string());
+    let address = listener.local_addr().expect("an address");
+    let body = body.to_string();
     let response = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
     std::thread::spawn(move || {
         for stream in listener.incoming().take(2).flatten() {

@@ -49,7 +49,8 @@ fn a_full_disk_takes_nothing_new_but_payments_and_cancellations_go_on() {
     };
     let first = order("first", &url);
     assert_eq!(code(&first), 0, "{}", stderr(&first));
-    let (placed, second) = (stdout(&first), order("second", &url));
+    let placed = stdout(&first);
+    let second = order("second", &url);
     drop(running);
 
     let (running, url) = node(here.path(), &["--set", "disk.low=1000000GiB"]);

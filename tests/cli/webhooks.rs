@@ -90,7 +90,8 @@ fn events_go_on_after_the_leader_is_killed_while_it_sends_one() {
     let receiver = Receiver::start();
     let webhook = json!({ "url": receiver.url, "events": ["order.created"] });
     cluster.create("/v1/admin/webhooks", "webhook", &webhook);
-    let (buyers, body) = (cluster.customers(5), one_unit(&sale));
+    let buyers = cluster.customers(5);
+    let body = one_unit(&sale);
     let order = |cluster: &Cluster, buyer: usize| {
         let placed = retry(cluster, &buyers[buyer], "order", &body);
         assert_eq!(placed.status, 201, "{placed:?}");

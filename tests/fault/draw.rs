@@ -23,7 +23,8 @@ fn verify(bug: Option<&str>) -> (i32, Vec<String>) {
     command.envs(bug.map(|bug| ("FIRSTCOME_FAULT_BUG", bug)));
     let (_node, address, _log) = serving(command);
     let post = |token: &str, path: &str, body: Value| {
-        let (body, key) = (body.to_string(), path.replace('/', "-"));
+        let body = body.to_string();
+        let key = path.replace('/', "-");
         let request = Request::post(path, &body).by(token.trim()).key(&key);
         let response = until(path, || request.send(&address).ok().filter(|it| it.status < 500));
         assert!(response.status < 300, "{response:?}");

@@ -35,7 +35,8 @@ fn control(cluster: &Cluster, request: &Value) -> Option<Value> {
 fn a_repair_is_finished_after_a_power_cut_at_any_step() {
     /// Three records and three moved files.
     const STEPS: u64 = 6;
-    let ((mut cluster, sale), mut id) = (shop(""), 3);
+    let (mut cluster, sale) = shop("");
+    let mut id = 3;
     for step in 0..=STEPS + 1 {
         // Without a majority, the repair waits until the failpoint is set.
         cluster.kill(&[1, 2]);
@@ -73,10 +74,8 @@ fn a_repair_is_finished_after_a_power_cut_at_any_step() {
 #[test]
 fn a_command_that_stops_every_node_is_skipped_and_no_order_is_lost() {
     let (mut cluster, sale) = shop("rule_assertion_fails");
-    let (buyer, body) = (
-        cluster.customers(1).remove(0),
-        json!({"lines": [{"sale_id": sale, "quantity": 7}]}).to_string(),
-    );
+    let buyer = cluster.customers(1).remove(0);
+    let body = json!({"lines": [{"sale_id": sale, "quantity": 7}]}).to_string();
     let fatal = Request::post("/v1/orders", &body).by(&buyer).key("seven");
     assert!(!fatal.send(cluster.api(0)).is_ok_and(|it| it.status < 500));
     let mut exits = [0; 3];

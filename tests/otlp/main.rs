@@ -36,7 +36,8 @@ fn ask(address: &str, token: &str, traceparent: &str) {
 fn take(collector: &TcpListener) -> (String, Vec<u8>) {
     let (mut stream, _) = collector.accept().expect("the exporter");
     let mut reader = BufReader::new(stream.try_clone().expect("a handle"));
-    let (mut head, mut size) = (String::new(), 0);
+    let mut head = String::new();
+    let mut size = 0;
     while !head.ends_with("\r\n\r\n") {
         let from = head.len();
         reader.read_line(&mut head).expect("a head");

@@ -15,7 +15,8 @@ fn deployed() -> Vec<PathBuf> {
 
 /// The code in a page: lines of its code blocks, and text between backticks.
 fn code_of(page: &str) -> (Vec<String>, Vec<String>) {
-    let (mut lines, mut spans) = (Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut spans = Vec::new();
     let mut inside = false;
     for line in page.lines() {
         if line.trim_start().starts_with("```") {
@@ -35,7 +36,8 @@ fn code_of(page: &str) -> (Vec<String>, Vec<String>) {
 fn commands_of(line: &str) -> Vec<Vec<String>> {
     let mut commands = vec![vec![String::new()]];
     // The current quote character, and that outside of each open substitution.
-    let (mut quote, mut outside) = (None, Vec::new());
+    let mut quote = None;
+    let mut outside = Vec::new();
     for c in line.chars() {
         let words = commands.last_mut().expect("at least one");
         let word = words.last_mut().expect("at least one");
@@ -284,7 +286,8 @@ fn files_named_in_documents_exist() {
     let all = files("", &[""]);
     let folders: BTreeSet<_> = all.iter().filter_map(|file| file.parent()?.iter().next()).collect();
     let endings = [".rs", ".md", ".toml", ".txt", ".service", ".yaml", "/"];
-    let (mut seen, mut missing) = (0, Vec::new());
+    let mut seen = 0;
+    let mut missing = Vec::new();
     for page in pages() {
         let folder = root().join(page.parent().expect("a folder"));
         for span in code_of(&read(&page)).1 {

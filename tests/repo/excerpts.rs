@@ -6,7 +6,8 @@ use crate::support::issuer::{PAGE, recipes};
 /// The excerpts of a page: the file named in front of each block of Rust, and its lines.
 fn excerpts(page: &str) -> Vec<(String, Vec<String>)> {
     let mut found: Vec<(String, Vec<String>)> = Vec::new();
-    let (mut named, mut inside) = (None, false);
+    let mut named = None;
+    let mut inside = false;
     for line in page.lines() {
         if line.starts_with("```") {
             inside = line == "```rust";

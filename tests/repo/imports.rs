@@ -73,7 +73,8 @@ impl Crate {
 }
 
 fn reachable<'a>(uses: &BTreeMap<&Path, BTreeSet<&'a Path>>, from: &Path) -> BTreeSet<&'a Path> {
-    let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(&uses[from]));
+    let mut found = BTreeSet::new();
+    let mut open = Vec::from_iter(&uses[from]);
     while let Some(next) = open.pop() {
         if found.insert(*next) {
             open.extend(&uses[next]);

@@ -22,7 +22,8 @@ fn only_the_feature_of_the_root_package_makes_a_fault_build() {
     ];
     let mut seen = BTreeSet::new();
     for path in files("", &["Cargo.toml"]) {
-        let (name, text) = (path.display().to_string(), read(&path));
+        let name = path.display().to_string();
+        let text = read(&path);
         for line in text.lines().filter(|line| turns_faults_on(line)) {
             let known = allowed.contains(&(name.as_str(), line));
             assert!(known, "{name} must not turn on the fault build: {line}");

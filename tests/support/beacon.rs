@@ -77,7 +77,8 @@ impl Beacon {
                 .and_then(|it| {
                     it.with_no_client_auth().with_single_cert(vec![own.into()], key.into())
                 });
-        let (beacon, config) = (Arc::clone(self), Arc::new(config.expect("a configuration")));
+        let beacon = Arc::clone(self);
+        let config = Arc::new(config.expect("a configuration"));
         let url = listen("https", move |stream| {
             let tls = ServerConnection::new(Arc::clone(&config)).map_err(io::Error::other)?;
             beacon.serve(Relay::Honest, StreamOwned::new(tls, stream))

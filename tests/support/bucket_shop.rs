@@ -55,7 +55,8 @@ impl World {
         for (file, secret) in [("s3.secret", "secret"), ("stripe.key", SECRET_KEY)] {
             fs::write(folder.path().join(file), secret).expect("a file");
         }
-        let (stripe, relay) = (StripeServer::start(), Relay::start());
+        let stripe = StripeServer::start();
+        let relay = Relay::start();
         Self { stripe, relay, bucket_url: bucket_url.to_owned(), folder }
     }
 
@@ -65,7 +66,8 @@ impl World {
 
     /// Starts a new shop that has no bucket yet, and saves its master key. `flags` begins with a space.
     pub(crate) fn found(&self, flags: &str) -> Host {
-        let (name, port) = (own_host(), self.relay.port);
+        let name = own_host();
+        let port = self.relay.port;
         let init = format!(
             "init --json --dir {name} --address {name} {SETTINGS} \
              --set setup.url=https://{name} --smtp-host 127.0.0.1 --smtp-port {port} --smtp-tls none \
@@ -115,7 +117,8 @@ impl World {
         for voters in 2..=3 {
             let printed = hosts[0].ok("cluster invite --json");
             let token = printed.split('"').find(|it| it.starts_with("fcj_")).expect("a token");
-            let (name, file) = (own_host(), self.here().join("token"));
+            let name = own_host();
+            let file = self.here().join("token");
             fs::write(&file, token).expect("a file");
             let mut join =
                 firstcome(self.here(), &["join", "--json", "--dir", &name, "--address", &name]);

@@ -101,7 +101,8 @@ impl Cluster {
         let mut entries = Vec::new();
         let mut nodes = Vec::new();
         for (at, (pair, program)) in ports.chunks_exact(2).zip(programs).enumerate() {
-            let (name, api) = (format!("n{}", at + 1), format!("127.0.0.1:{}", pair[0]));
+            let name = format!("n{}", at + 1);
+            let api = format!("127.0.0.1:{}", pair[0]);
             let peer = format!("127.0.0.1:{}", pair[1]);
             entries.push(format!(r#"{{ name = "{name}", api = "{api}", peer = "{peer}" }}"#));
             let own = extra.iter().filter(|(of, _)| *of == at).flat_map(|(_, all)| all.iter());

@@ -29,7 +29,8 @@ struct Drop {
 /// `seed` chooses the moments. Of three hosts, the leader is lost first.
 pub(crate) fn lose_and_restore(world: &World, mut hosts: Vec<Host>, seed: u64) -> Host {
     let moment = Duration::from_millis((seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) % DROP_MS);
-    let (buyers, earlier) = (world.buyers(16), world.stripe.kept_payments());
+    let buyers = world.buyers(16);
+    let earlier = world.stripe.kept_payments();
     let leader = hosts[0].json("cluster status");
     let members = leader["members"].as_array().expect("members");
     let leader = members.iter().find(|it| it["name"] == leader["leader"]).expect("a leader");
@@ -42,11 +43,13 @@ pub(crate) fn lose_and_restore(world: &World, mut hosts: Vec<Host>, seed: u64) -
         sale,
         draw: hosts[0].sale(DRAW_UNITS, " --opening draw --opens-at +3s --allow-past"),
     };
-    let (apis, is_over) =
-        (hosts.iter().map(|it| it.api.clone()).collect::<Vec<_>>(), AtomicBool::new(false));
+    let apis = hosts.iter().map(|it| it.api.clone()).collect::<Vec<_>>();
+    let is_over = AtomicBool::new(false);
     thread::scope(|scope| {
         for (number, buyer) in (0..).zip(&buyers) {
-            let (drop, apis, is_over) = (&drop, &apis, &is_over);
+            let drop = &drop;
+            let apis = &apis;
+            let is_over = &is_over;
             scope.spawn(move || take_part(buyer, number, drop, apis, is_over));
         }
         // The sleeps only choose the moments; the result must not depend on them.

@@ -23,7 +23,8 @@ pub(crate) struct Step {
 
 /// The commands in the `console` blocks of a page, each behind a `$`, or a `>` that continues it.
 pub(crate) fn steps(page: &str) -> Vec<Step> {
-    let (mut steps, mut inside) = (Vec::<Step>::new(), None);
+    let mut steps = Vec::<Step>::new();
+    let mut inside = None;
     for line in page.lines() {
         if let Some(language) = line.strip_prefix("```") {
             inside = language.starts_with("console").then_some(language.ends_with("node"));

@@ -42,7 +42,8 @@ fn seaweedfs(here: &Path) -> (Weed, u16) {
         -filer.localSocket=filer.sock -s3 -s3.config=s3.json -s3.localSocket=s3.sock \
         -s3.port.iceberg=0";
     let mut weed = program("weed", here, &flags.split(' ').collect::<Vec<_>>());
-    let (ports, mut sockets) = (free_ports(8), Vec::new());
+    let ports = free_ports(8);
+    let mut sockets = Vec::new();
     for (server, ports) in ["s3", "master", "volume", "filer"].iter().zip(ports.chunks(2)) {
         weed.arg(format!("-{server}.port={}", ports[0]));
         weed.arg(format!("-{server}.port.grpc={}", ports[1]));
@@ -76,7 +77,8 @@ fn fill_shop(here: &Path) {
 #[test]
 fn backups_count_as_scheduled_while_the_bucket_does_not_answer() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, silent) = (here.path(), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    let here = here.path();
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     fs::write(here.join("secret"), "secret").expect("a file");
     let url =
         format!("--set=backup.s3.url=http://{}/shop", silent.local_addr().expect("an address"));

@@ -60,7 +60,8 @@ fn follow(page: &str) -> usize {
         let mut started = terminal("bash", here.path());
         started.args(["-c", &format!("exec {command}")]);
         let mut child = started.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("bash");
-        let (output, (sender, lines)) = (child.stdout.take().expect("its output"), mpsc::channel());
+        let output = child.stdout.take().expect("its output");
+        let (sender, lines) = mpsc::channel();
         std::thread::spawn(move || {
             BufReader::new(output)
                 .lines()

@@ -13,7 +13,8 @@ use crate::support::transcript::{Shell, Step, steps, terminal};
 #[test]
 fn the_commands_of_the_checklist_print_what_the_page_says() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, (port, ports)) = (here.path(), ports());
+    let here = here.path();
+    let (port, ports) = ports();
     let address = format!("127.0.0.1:{port}");
     for name in ["terms.md", "privacy.md", "returns.md"] {
         std::fs::write(here.join(name), "Text").expect("a file");

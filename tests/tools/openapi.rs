@@ -136,7 +136,8 @@ impl Shop<'_> {
             let file = format!("{}/docs/pictures/{name}.png", env!("CARGO_MANIFEST_DIR"));
             self.command(&["image", "upload", &file])
         });
-        let (ended, left) = (self.log_in(), self.log_in());
+        let ended = self.log_in();
+        let left = self.log_in();
         let mut settings = SETTINGS.to_owned();
         let of_user = [("id", ended.text("user_id")), ("session", ended.text("session_id"))];
         for (operations, parameters) in [

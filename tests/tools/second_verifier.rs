@@ -20,8 +20,8 @@ const BUYERS: u32 = 11;
 /// What the script and the command make of the files in a folder of `home`.
 fn both(home: &Path, folder: &str) -> (Output, Output) {
     let here = home.join(folder);
-    let (mut script, mut command) =
-        (vec![SCRIPT, "draw.json", "leaves.txt"], ". --json".to_owned());
+    let mut script = vec![SCRIPT, "draw.json", "leaves.txt"];
+    let mut command = ". --json".to_owned();
     if here.join("receipt.json").exists() {
         script.push("receipt.json");
         command.push_str(" --receipt receipt.json --order order.csv");
@@ -87,7 +87,8 @@ fn with(json: &str, path: &str, value: &Value) -> String {
 
 /// What both make of the real outcome with a member set, if the shop signs that.
 fn signed(home: &Path, path: &str, value: &Value) -> (Output, Output) {
-    let (real, here) = (home.join("real"), home.join("signed"));
+    let real = home.join("real");
+    let here = home.join("signed");
     fs::create_dir_all(&here).expect("a folder");
     for name in ["draw.json", "leaves.txt", "places.csv"] {
         fs::copy(real.join(name), here.join(name)).expect("a copy");

@@ -24,7 +24,9 @@ pub(crate) fn write(options: &Options) -> String {
 /// values. Returns `None` if the cell is ambiguous.
 pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
     let mut options: Vec<(String, String)> = Vec::new();
-    let (mut name, mut text, mut separator) = (None, String::new(), ',');
+    let mut name = None;
+    let mut text = String::new();
+    let mut separator = ',';
     let mut chars = cell.trim_end_matches(' ').chars().map(Some).chain([None]).peekable();
     while let Some(next) = chars.next() {
         match next {

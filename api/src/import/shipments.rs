@@ -136,7 +136,8 @@ impl Check<'_> {
     /// Validates a line of a shipment file and returns the shipment to record. Returns `None` if
     /// the line is invalid, is skipped or changes nothing.
     fn line(&mut self, line: &Line) -> Option<Shipment> {
-        let (at, written) = (sheet::pointer(line.number), line.cell("tracking_no"));
+        let at = sheet::pointer(line.number);
+        let written = line.cell("tracking_no");
         if lacks_number(line) {
             self.report.skip(line.number, Note::NoTrackingNo);
             return None;
@@ -166,7 +167,8 @@ impl Check<'_> {
         }
         let carrier =
             self.fields.optional_text(format!("{at}/carrier"), carrier, CARRIER_CHARS_MAX, false);
-        let (order, tracking_no) = (order?, tracking_no?);
+        let order = order?;
+        let tracking_no = tracking_no?;
         let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no), carrier };
         // An export has one row per order line, so an order may repeat.
         if let Some((first, sent)) = self.seen.get(&order.id) {

@@ -195,7 +195,8 @@ impl Budgets {
 
     /// Registers the metrics of budget usage.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
-        let (used, sizes) = (Family::<_, Gauge>::default(), Family::<_, Gauge>::default());
+        let used = Family::<_, Gauge>::default();
+        let sizes = Family::<_, Gauge>::default();
         let refusals = Family::<_, Counter>::default();
         for (name, slots) in [
             ("cluster_status", &self.cluster_status),
@@ -211,7 +212,8 @@ impl Budgets {
             ("import", &self.import),
             ("reserved", &self.reserved),
         ] {
-            let (labels, number) = ([("budget", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
+            let labels = [("budget", name)];
+            let number = |n| i64::try_from(n).unwrap_or(i64::MAX);
             used.get_or_create(&labels).set(number(slots.places.used()));
             sizes.get_or_create(&labels).set(number(slots.places.size()));
             refusals.get_or_create(&labels).inc_by(slots.refusals.get());
@@ -300,7 +302,8 @@ mod tests {
     /// Regression test: one connection with 55 unread responses blocked the product list.
     #[tokio::test(start_paused = true)]
     async fn one_client_cannot_use_up_memory_or_slots() {
-        let (budgets, list) = (Budgets::new(1, Arc::default()), Bytes::from(vec![0; KIB * KIB]));
+        let budgets = Budgets::new(1, Arc::default());
+        let list = Bytes::from(vec![0; KIB * KIB]);
         let at = |last| Holder { network: Some(Client::at([192, 0, 2, last].into())), ..ANONYMOUS };
         let mut held = Vec::new();
         let unread: Vec<_> =

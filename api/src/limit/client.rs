@@ -154,7 +154,9 @@ mod tests {
     /// An API key restricted to 127.0.0.1 is meant for programs on this machine.
     #[test]
     fn the_clients_of_a_local_proxy_are_not_at_its_address() {
-        let (limits, local, mut headers) = (RateLimits::default(), direct("::1"), HeaderMap::new());
+        let limits = RateLimits::default();
+        let local = direct("::1");
+        let mut headers = HeaderMap::new();
         let behind = |bare_proxy| PeerAddress { bare_proxy, ..local };
         assert_eq!(limits.client(local, &headers), Some(local.ip));
         assert_eq!(limits.client(behind(BareProxy::Maybe), &headers), Some(local.ip));

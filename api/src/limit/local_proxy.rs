@@ -92,7 +92,8 @@ impl LocalProxies {
         if !peer.to_canonical().is_loopback() || HEALTH_CHECKS.contains(&request.uri().path()) {
             return BareProxy::No;
         }
-        let (headers, style) = (request.headers(), style(request));
+        let headers = request.headers();
+        let style = style(request);
         let now = self.born.elapsed().as_secs();
         if headers.contains_key(X_FORWARDED_FOR) {
             // A bare proxy forwards any `X-Forwarded-For` that its client sent.

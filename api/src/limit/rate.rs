@@ -640,7 +640,8 @@ mod tests {
     fn an_api_key_is_counted_apart_from_its_owner() {
         let limits = limits(Rate::new(1, HOUR));
         let key = |id| {
-            let (id, scopes) = (ApiKeyId::new(id), Scopes::default());
+            let id = ApiKeyId::new(id);
+            let scopes = Scopes::default();
             Caller { key: Some(KeyGrant { id, scopes }), ..customer(1) }
         };
         let is_over = |caller| limits.check_account(Budget::Purchase, caller).unwrap().is_over;

@@ -99,7 +99,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_flood_from_one_network_does_not_delay_a_buyer() {
-        let (turns, served) = (Arc::new(Turns::default()), Arc::new(Mutex::new(Vec::new())));
+        let turns = Arc::new(Turns::default());
+        let served = Arc::new(Mutex::new(Vec::new()));
         let in_network = |number| IpAddr::from(Ipv6Addr::new(0x2001, 0xdb8, 1, number, 0, 0, 0, 1));
         let mut numbers = 0..u16::MAX;
         assert!(numbers.any(|number| turns.count_address(in_network(number))));
@@ -108,7 +109,8 @@ mod tests {
 
         let mut tasks = tokio::task::JoinSet::new();
         for address in (0..1000).map(in_network).chain([buyer]) {
-            let (turns, served) = (Arc::clone(&turns), Arc::clone(&served));
+            let turns = Arc::clone(&turns);
+            let served = Arc::clone(&served);
             tasks.spawn(async move {
                 turns.wait_at(address).await;
                 served.lock().push(address);

@@ -113,7 +113,8 @@ impl Schemas {
     /// Collects the schemas of all request and response bodies of these routes.
     pub(super) fn of(specs: &[&Spec]) -> Self {
         let mut derived = BTreeMap::new();
-        let (mut lists, mut responses) = (Map::new(), Vec::new());
+        let mut lists = Map::new();
+        let mut responses = Vec::new();
         let mut derive = |of: SchemaOf| {
             let mut found = vec![((of.name)().into_owned(), (of.schema)())];
             (of.nested)(&mut found);
@@ -248,11 +249,13 @@ fn list(of: SchemaOf) -> Value {
 /// Otherwise many generated clients lose the fields of some part.
 fn flat(schema: &Value, all: &BTreeMap<String, Value>) -> Value {
     let Some(parts) = schema["allOf"].as_array() else { return schema.clone() };
-    let (mut fields, mut required) = (Map::new(), Vec::new());
+    let mut fields = Map::new();
+    let mut required = Vec::new();
     for part in parts {
         let kinds = part["oneOf"].as_array();
         let some = kinds.and_then(|kinds| kinds.iter().find(|kind| kind["type"] != "null"));
-        let (part, is_optional) = (some.unwrap_or(part), kinds.is_some());
+        let part = some.unwrap_or(part);
+        let is_optional = kinds.is_some();
         let name = part["$ref"].as_str().and_then(|path| path.rsplit('/').next());
         let part = name.and_then(|name| all.get(name)).map_or(part.clone(), |part| flat(part, all));
         fields.extend(part["properties"].as_object().cloned().unwrap_or_default());

@@ -23,7 +23,8 @@ pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Re
         (!address.is_shared).then_some((app, address.ip))
     });
     let Some((app, address)) = counted else { return endpoints.respond(request).await };
-    let (turns, network) = (&app.options.connections.turns, Client::widest(address));
+    let turns = &app.options.connections.turns;
+    let network = Client::widest(address);
     let is_load = if startup_gate::is_probe(request.uri().path()) {
         false
     } else if !turns.count_address(address) {

@@ -75,7 +75,8 @@ impl Host for NodeHost {
 
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>> {
         Box::pin(async move {
-            let (app, caller) = (&self.app, self.caller(token).await?);
+            let app = &self.app;
+            let caller = self.caller(token).await?;
             Some(match app.node.read(|rows| rows.default_address(caller.id)).ok()? {
                 // At feature level 1, the country is encrypted with the rest.
                 Some(address) => DefaultAddress::Saved(address.id, address.country?),

@@ -103,7 +103,8 @@ mod tests {
     fn scope_is_caller_route_and_key() {
         let create = &Spec::of(op::create_order::OPERATION);
         let cancel = &Spec::of(op::cancel_order::OPERATION);
-        let (one, two) = (b"one".as_slice(), b"two".as_slice());
+        let one = b"one".as_slice();
+        let two = b"two".as_slice();
         assert!(scope(one, create, b"k") == scope(one, create, b"k"));
         for other in [scope(two, create, b"k"), scope(one, cancel, b"k"), scope(one, create, b"l")]
         {

@@ -113,7 +113,8 @@ pub(super) fn in_session(
 ) -> Result<(Caller, u32), Problem> {
     let now = app.node.log_time();
     let (row, user, lacks_second_factor) = app.node.read(|rows| {
-        let (row, user) = (rows.get::<Session>(session), rows.get::<User>(id));
+        let row = rows.get::<Session>(session);
+        let user = rows.get::<User>(id);
         let lacks = must_set_up(row.as_deref(), user.as_deref(), || rows.settings());
         (row.filter(|row| !seeded::is_closed_here(row.id)), user, lacks)
     })?;
@@ -226,7 +227,8 @@ mod tests {
         let keys = Keys::new(&MasterKey::generate().unwrap()).unwrap();
         let app = App::new(node.clone(), &keys, ApiOptions::default(), Vec::new());
         let claim = |revision: u64| {
-            let (user, session) = (UserId::new(1), SessionId::new(2));
+            let user = UserId::new(1);
+            let session = SessionId::new(2);
             let life = Validity::new(node.log_time(), 600);
             SessionClaim { user, session, epoch: 0, revision: Revision::new(revision), life }
         };

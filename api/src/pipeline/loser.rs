@@ -22,7 +22,8 @@ use crate::problem::Code;
 /// route that places orders. Returns `Some` if so, and `None` if that route must decide. A refusal
 /// counts against that route's rate limits and metrics.
 pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()> {
-    let (DirectRoute { app, spec, slot, .. }, since) = (orders, Instant::now());
+    let DirectRoute { app, spec, slot, .. } = orders;
+    let since = Instant::now();
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();
     // An external token may carry an identity claim, which has its own purchase limit.
     let bearer = bearer.filter(|it| matches!(it, Bearer::Session(_)))?;

@@ -92,7 +92,8 @@ pub(crate) async fn serve(
     let mut known = ResponseContext::default();
     // Boxed, because this future is large and would be copied by each one that wraps it.
     let work = Box::pin(async {
-        let (takes_body, bytes_max) = (route.operation.verb != Verb::Get, route.body_bytes_max);
+        let takes_body = route.operation.verb != Verb::Get;
+        let bytes_max = route.body_bytes_max;
         let size = if takes_body { body::size(&body, bytes_max) } else { Ok(0) };
         let admitted = admit(app, route, parts, ids, size, &mut known).await;
         if admitted.is_err() || !takes_body {
@@ -143,7 +144,8 @@ pub(crate) async fn serve(
     let response = respond(app, slot, &sent, &known, result);
     #[cfg(feature = "otlp")]
     if known.caller.is_some() {
-        let (status, took) = (response.status().as_u16(), sent.since.elapsed());
+        let status = response.status().as_u16();
+        let took = sent.since.elapsed();
         crate::telemetry::otlp::record(route, sent.traceparent.as_ref(), status, took);
     }
     response
@@ -271,7 +273,8 @@ async fn admit<'a>(
         && visit.is_none()
         && caller.is_none()
         && polling::is_direct(app, peer, &parts.headers);
-    let (body_size, holder) = (body_size?, standing::holder(caller));
+    let body_size = body_size?;
+    let holder = standing::holder(caller);
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key_rule())?;
     if route.operation.is_staff_write()
@@ -462,7 +465,8 @@ fn log(
     code: Option<Code>,
     took: Duration,
 ) {
-    let (status, is_slow) = (response.status().as_u16(), took > app.options.slow_request);
+    let status = response.status().as_u16();
+    let is_slow = took > app.options.slow_request;
     if status != 500 && !is_slow && !tracing::enabled!(tracing::Level::DEBUG) {
         return;
     }
@@ -470,7 +474,9 @@ fn log(
     let request_id = response.headers().get(REQUEST_ID).and_then(|id| id.to_str().ok());
     let request_id = request_id.unwrap_or_default();
     let traceparent = sent.traceparent.as_ref().and_then(|sent| sent.to_str().ok());
-    let (node, method, us) = (app.node.name(), sent.method.as_str(), took.as_micros());
+    let node = app.node.name();
+    let method = sent.method.as_str();
+    let us = took.as_micros();
     if is_slow && may_log_slow(app) {
         let route = app.specs.get(slot).map(|spec| spec.operation.path);
         tracing::warn!(request_id, traceparent, method, route, status, code, us, "slow request");

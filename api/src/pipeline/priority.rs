@@ -67,7 +67,8 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     let shedder = &app.options.shedder;
     standing::count_load(app);
     let caller = caller_of(app, tokens).await;
-    let (mut priority, mut is_shed) = (rank(app, caller), false);
+    let mut priority = rank(app, caller);
+    let mut is_shed = false;
     if priority == Priority::Watcher && shedder.refuses_watcher() {
         // This node may not have applied the order that the buyer has just won.
         if caller.is_some() && app.linearize().await.is_ok() {
@@ -155,7 +156,8 @@ fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
 /// notifies the shedder and protects the connection from eviction.
 fn rank(app: &App, caller: Option<Caller>) -> Priority {
     let Some(caller) = caller else { return Priority::Watcher };
-    let (id, now) = (caller.id, app.node.log_time());
+    let id = caller.id;
+    let now = app.node.log_time();
     let rank = app.node.read(|rows| {
         if caller.is_staff() || caller.lacks_second_factor || has_order(rows, id, now) {
             Priority::First(id)

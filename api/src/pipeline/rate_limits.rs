@@ -35,7 +35,8 @@ impl<'a> RateLimits<'a> {
         (peer, headers): (Option<PeerAddress>, &HeaderMap),
         visit: Option<Priority>,
     ) -> Result<(), Problem> {
-        let (limits, budget) = (&app.limits, route.budget);
+        let limits = &app.limits;
+        let budget = route.budget;
         self.address = peer.and_then(|it| app.options.limits.counted(it, headers, budget));
         let Some(ip) = self.limited_address(budget).filter(|_| !budget.counts_account_first())
         else {
@@ -64,7 +65,8 @@ impl<'a> RateLimits<'a> {
         route: &Spec,
         caller: Option<Caller>,
     ) -> Result<(), Problem> {
-        let (limits, budget) = (&app.limits, route.budget);
+        let limits = &app.limits;
+        let budget = route.budget;
         let caller = caller.filter(|_| self.address.is_some());
         self.enforce(caller.and_then(|caller| limits.check_account(budget, caller)))?;
         let Some(ip) = self.limited_address(budget).filter(|_| budget.counts_account_first())

@@ -47,7 +47,8 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     key: String,
     handler: fn(Call) -> F,
 ) -> Result<ApiResponse, Problem> {
-    let (app, receipt) = (Arc::clone(&call.app), receipt_key(&call, &key)?);
+    let app = Arc::clone(&call.app);
+    let receipt = receipt_key(&call, &key)?;
     let secret = call.secret_of(&key, &receipt.scope.0)?;
     let _turn = app.keys_in_flight.lock(receipt.scope).await;
     let had_leader = app.node.leader_name().is_some();

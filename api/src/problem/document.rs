@@ -221,7 +221,8 @@ mod tests {
             let problem = Problem::new(Code::SoldOut).member("sale_id", "sal_1");
             serde_json::from_slice(&problem.to_json("/v1/orders", "r-1", locale)).unwrap()
         };
-        let (mut english, korean) = (read(Locale::ENGLISH), read(Locale::from_tag("ko").unwrap()));
+        let mut english = read(Locale::ENGLISH);
+        let korean = read(Locale::from_tag("ko").unwrap());
         assert_eq!(english["title"], "Sold out");
         for member in ["title", "detail"] {
             assert_ne!(english[member], korean[member]);

@@ -31,7 +31,8 @@ impl From<Invalid> for FieldError {
 /// Returns the message for this code and field, or else the general one for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
     if let Some(code) = invalid.code_point {
-        let (line, character) = (invalid.line.unwrap_or(0), format!("U+{code:04X}"));
+        let line = invalid.line.unwrap_or(0);
+        let character = format!("U+{code:04X}");
         return text!(locale, "detail-refused-character", line = line, character = character);
     }
     let limits = invalid.min.zip(invalid.max);

@@ -220,7 +220,8 @@ fn erasure_waits(causes: &[Cause]) -> Problem {
 /// Creates a problem with `code` that states the order's status, both in its detail and as
 /// `order_status`.
 fn in_status(code: Code, status: Status) -> Problem {
-    let (status, detail) = (status.as_str(), &Text::of(code, Locale::ENGLISH).detail);
+    let status = status.as_str();
+    let detail = &Text::of(code, Locale::ENGLISH).detail;
     Problem::new(code)
         .detail(format!("The order is {status}. {detail}"))
         .member("order_status", status)

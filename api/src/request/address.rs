@@ -139,7 +139,8 @@ mod tests {
             }
         }
         for (recipient, line1) in [(50, 200), (1, 1)] {
-            let (recipient, line1) = (letters(recipient), letters(line1));
+            let recipient = letters(recipient);
+            let line1 = letters(line1);
             assert_eq!(wrong(DeliveryAddress { recipient, line1, ..address() }), []);
         }
         let both = DeliveryAddress { recipient: letters(51), line1: letters(201), ..address() };

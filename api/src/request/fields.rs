@@ -156,7 +156,9 @@ impl Fields {
         chars_max: usize,
         multiline: bool,
     ) -> String {
-        let (pointer, before, grown) = (pointer.as_ref(), self.count(), self.grown.len());
+        let pointer = pointer.as_ref();
+        let before = self.count();
+        let grown = self.grown.len();
         let text = self.tidy(pointer, text, multiline);
         self.add(field::check().text(pointer, Some(&text), chars_max, multiline));
         self.grown.truncate(grown);

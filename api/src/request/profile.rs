@@ -182,7 +182,8 @@ fn shipping(at: usize, rule: &ShippingRuleBody, fields: &mut Fields) -> Shipping
     let countries = countries.collect();
     let fee = fields.money(&pointer("fee"), &rule.fee);
     let free_from = rule.free_from.as_ref().map(|least| {
-        let (is_same, detail) = (least.currency == rule.fee.currency, "must be that of the fee");
+        let is_same = least.currency == rule.fee.currency;
+        let detail = "must be that of the fee";
         fields.check(is_same, &pointer("free_from/currency"), "other_currency", detail);
         fields.money(&pointer("free_from"), least).amount
     });

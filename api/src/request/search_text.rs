@@ -133,7 +133,8 @@ impl SearchText {
     /// has at least `PART_CHARS_MIN` characters. Ignores case, accents, spaces and punctuation. An
     /// empty text matches nothing.
     pub(crate) fn matches_reference(&self, reference: &str) -> bool {
-        let (text, reference) = (&self.compact, words_of(reference).concat());
+        let text = &self.compact;
+        let reference = words_of(reference).concat();
         let is_in = |part: &str, whole: &str| {
             part.chars().count() >= PART_CHARS_MIN && whole.contains(part)
         };
@@ -165,7 +166,8 @@ impl SearchText {
     /// makes no difference.
     pub(crate) fn matches_phone(&self, phone: &str) -> bool {
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
-        let (typed, stored) = (digits(&self.compact), digits(phone));
+        let typed = digits(&self.compact);
+        let stored = digits(phone);
         let end = &typed[typed.len().saturating_sub(PHONE_DIGITS)..];
         end.len() >= PART_CHARS_MIN && stored.ends_with(end)
     }

@@ -94,7 +94,8 @@ pub(crate) fn refusal(problem: Problem, file: &ImportedFile) -> Problem {
 
 fn mapping(query: &Query, layouts: &[Layout]) -> Result<Mapping, Problem> {
     let wrong = |detail: &str| query::wrong("column", "invalid", detail);
-    let (mut columns, mut fitting) = (Vec::<(String, String)>::new(), layouts.to_vec());
+    let mut columns = Vec::<(String, String)>::new();
+    let mut fitting = layouts.to_vec();
     for pair in query.all("column") {
         let (title, field) = pair.rsplit_once('=').ok_or_else(|| {
             wrong("must be TITLE=FIELD, or TITLE= for a column that is not to be read")

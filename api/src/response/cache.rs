@@ -102,7 +102,8 @@ impl ResponseCache {
             return response;
         }
         let request = (key.operation, key.path_id.to_owned(), key.query.clone(), key.is_typed);
-        let (valid, response) = (time.now..time.until.get(), SharedResponse::from(response));
+        let valid = time.now..time.until.get();
+        let response = SharedResponse::from(response);
         let own = response.to_response();
         *self.slot(key).lock() = Some(Entry { request, revision, valid, response });
         own
@@ -116,10 +117,12 @@ mod tests {
 
     #[test]
     fn a_response_is_reused_for_the_same_request_revision_and_span_of_time_only() {
-        let (cache, none) = (ResponseCache::new(), Query::default());
+        let cache = ResponseCache::new();
+        let none = Query::default();
         let key =
             CacheKey { operation: "get_sale", path_id: "sal_1", query: &none, is_typed: false };
-        let (revision, time) = (Revision::new(7), ReadTime::new(Millis::new(100)));
+        let revision = Revision::new(7);
+        let time = ReadTime::new(Millis::new(100));
         for (opens, closes) in [(100, Some(200)), (300, None)] {
             time.until_any([Some(Millis::new(opens)), closes.map(Millis::new)]);
         }

@@ -46,7 +46,9 @@ mod tests {
 
     #[tokio::test]
     async fn requests_that_wait_share_a_round_that_begins_after_them() {
-        let (shared, rounds, gate) = (SharedRound::new(), AtomicUsize::new(0), Semaphore::new(0));
+        let shared = SharedRound::new();
+        let rounds = AtomicUsize::new(0);
+        let gate = Semaphore::new(0);
         let ask = || {
             Box::pin(shared.run(async {
                 let number = rounds.fetch_add(1, Ordering::SeqCst) + 1;

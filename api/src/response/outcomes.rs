@@ -38,8 +38,10 @@ pub(crate) struct SignedOutcome {
 impl SignedOutcome {
     /// Computes and signs the outcome of a sale's draw. Returns `None` if it has no outcome.
     pub(crate) fn read(view: &ReadView, keys: &FairnessKeys, sale: SaleId) -> Option<Self> {
-        let (row, root) = (view.get::<DrawReport>(sale)?, view.get::<Draw>(sale)?.root?);
-        let (made, reached) = (Instant::now(), row.reached());
+        let row = view.get::<DrawReport>(sale)?;
+        let root = view.get::<Draw>(sale)?.root?;
+        let made = Instant::now();
+        let reached = row.reached();
         let page = |first: u32| {
             view.rows::<DrawPlace>((sale, first), PAGE_ROWS.min(reached - first) as usize)
         };

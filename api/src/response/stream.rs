@@ -89,7 +89,8 @@ impl Streams {
     /// connection limits.
     pub(crate) fn new(connections: usize, connections_ip: usize) -> Self {
         let share = |max: usize| Share { open: 0, max, refusals: 0 };
-        let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
+        let watchers = share(connections / 2);
+        let staff = share(connections.div_ceil(10));
         let open = Open { watchers, staff, by_client: HashMap::new() };
         // Watchers get half of the connections that their address or their /48 may have.
         let address_max = connections_ip.div_ceil(2);
@@ -148,10 +149,12 @@ impl Streams {
         let open = self.open.lock();
         let all = ConstGauge::new(open.watchers.open + open.staff.open);
         registry.register("event_streams", "Open streams of events", all);
-        let (used, sizes) = (Family::<_, Gauge>::default(), Family::<_, Gauge>::default());
+        let used = Family::<_, Gauge>::default();
+        let sizes = Family::<_, Gauge>::default();
         let refusals = Family::<_, Counter>::default();
         for (name, share) in [("watchers", &open.watchers), ("staff", &open.staff)] {
-            let (labels, number) = ([("share", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
+            let labels = [("share", name)];
+            let number = |n| i64::try_from(n).unwrap_or(i64::MAX);
             used.get_or_create(&labels).set(number(share.open));
             sizes.get_or_create(&labels).set(number(share.max));
             refusals.get_or_create(&labels).inc_by(share.refusals);

@@ -89,7 +89,8 @@ impl StaticFile {
     }
 
     pub(crate) fn to_response(&self, route: &Spec) -> ApiResponse {
-        let (body, known_tag) = (self.body.clone(), self.tag.clone());
+        let body = self.body.clone();
+        let known_tag = self.tag.clone();
         ApiResponse { body, known_tag, ..ApiResponse::media(route, self.media, Bytes::new()) }
     }
 }

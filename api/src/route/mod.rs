@@ -142,8 +142,8 @@ mod tests {
                 routes.iter().map(|(path, verb)| format!("`{verb} {path}`")).collect();
             format!("| `{permission}` | {} |\n", routes.join(", "))
         });
-        let (page, table) =
-            (std::fs::read_to_string(PAGE).unwrap(), rows.collect::<Vec<_>>().concat());
+        let page = std::fs::read_to_string(PAGE).unwrap();
+        let table = rows.collect::<Vec<_>>().concat();
         let (intro, recorded) = page.split_once(HEAD).unwrap();
         if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
             std::fs::write(PAGE, [intro, HEAD, &table].concat()).unwrap();

@@ -18,7 +18,8 @@ use crate::problem::Code;
 /// Builds the router and the table of hot routes from `all`. A route's index is the slot of its
 /// counters. Unmatched requests get a problem document.
 pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
-    let (mut router, mut direct) = (Router::new(), Vec::new());
+    let mut router = Router::new();
+    let mut direct = Vec::new();
     for (slot, &&Route { ref spec, handler }) in all.iter().enumerate() {
         let filter = match spec.operation.verb {
             Verb::Get => MethodFilter::GET,
@@ -32,7 +33,8 @@ pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
         };
         router = router.route(spec.operation.path, on(filter, serve));
         if spec.is_direct {
-            let (app, pattern) = (Arc::clone(&app), Pattern::of(spec));
+            let app = Arc::clone(&app);
+            let pattern = Pattern::of(spec);
             direct.push(DirectRoute { app, spec, pattern, slot, handler });
         }
     }

@@ -126,7 +126,8 @@ async fn accept_all(
                     if let Err(error) = configure(&stream) {
                         tracing::debug!(%error, "cannot set the options of a connection");
                     }
-                    let (gate, stopping) = (gate.clone(), stopping.clone());
+                    let gate = gate.clone();
+                    let stopping = stopping.clone();
                     let peer = peer.ip();
                     match tls() {
                         None => {
@@ -138,7 +139,8 @@ async fn accept_all(
                             });
                         }
                         Some(tls) => {
-                            let (slots, gate) = (Arc::clone(&slots), gate.over_tls());
+                            let slots = Arc::clone(&slots);
+                            let gate = gate.over_tls();
                             tokio::spawn(encrypted(tls, stream, peer, slot, gate, stopping, slots));
                         }
                     }

@@ -143,14 +143,16 @@ pub(crate) fn is_probe(path: &str) -> bool {
 /// Builds the refusal of a node that is full or starting. A browser gets a self-contained page,
 /// which reloads itself unless it answers a form.
 pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body> {
-    let (path, accepted) = (request.uri().path(), request.headers().get(header::ACCEPT));
+    let path = request.uri().path();
+    let accepted = request.headers().get(header::ACCEPT);
     let mut response = refusal(problem, path);
     let is_browser = accepted.is_some_and(|media| media.as_bytes().starts_with(b"text/html"));
     if !is_browser || path.starts_with("/v1/") || is_health(path) {
         return response;
     }
     let locale = language::negotiate(request.headers());
-    let (tag, title) = (locale.tag(), text!(locale, "retry-title"));
+    let tag = locale.tag();
+    let title = text!(locale, "retry-title");
     let (refresh, hint) = if request.method() == Method::GET {
         let seconds = rand::random_range(3..=10);
         let refresh = format!("<meta http-equiv=\"refresh\" content=\"{seconds}\">");

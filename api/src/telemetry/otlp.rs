@@ -52,7 +52,8 @@ pub(crate) fn record(route: &Spec, parent: Option<&HeaderValue>, status: u16, to
     if !parent.is_valid() || !parent.is_sampled() {
         return;
     }
-    let (tracer, end) = (global::tracer("firstcome"), opentelemetry::time::now());
+    let tracer = global::tracer("firstcome");
+    let end = opentelemetry::time::now();
     let method = route.operation.verb.as_str();
     let span = tracer
         .span_builder(format!("{method} {}", route.operation.path))

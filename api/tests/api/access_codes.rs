@@ -114,8 +114,10 @@ async fn a_bad_request_makes_no_codes() {
 #[tokio::test]
 async fn every_way_to_order_needs_a_code_of_that_sale() {
     let site = start().await;
-    let (sale, other) = (presale(&site, json!({})).await, presale(&site, json!({})).await);
-    let (code, foreign) = (code_for(&site, &sale, 3).await, code_for(&site, &other, 9).await);
+    let sale = presale(&site, json!({})).await;
+    let other = presale(&site, json!({})).await;
+    let code = code_for(&site, &sale, 3).await;
+    let foreign = code_for(&site, &other, 9).await;
     let wish = site.ask("PUT", &path(&sale, "/v1/me/wishlist", "")).token(&site.customer(3));
     wish.json(&json!({ "quantity": 1 })).send().await.is(200);
     let wished = |code: &str| {
@@ -217,7 +219,8 @@ async fn guesses_from_a_shared_address_leave_each_neighbour_one_try() {
     let status = async |from: &str, user, code: &str| {
         order(&site, user, &sale, code).header("x-forwarded-for", from).send().await.status
     };
-    let (campus, home) = ("203.0.113.7", "203.0.113.8");
+    let campus = "203.0.113.7";
+    let home = "203.0.113.8";
     for user in 1..=4 {
         assert_eq!(status(campus, user, WRONG).await, 403);
         assert_eq!(status(campus, user, &code).await, 201, "and it does not count");

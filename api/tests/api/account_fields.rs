@@ -117,7 +117,8 @@ async fn bodies_of_another_shape_are_refused_field_by_field() {
     for Route { method, path, body, required } in routes() {
         let send = |body: &Value| ask(&site, &token, method, path).json(body).send();
         for (name, right) in body.as_object().unwrap() {
-            let (pointer, what) = (format!("/{name}"), format!("{method} {path} {name}"));
+            let pointer = format!("/{name}");
+            let what = format!("{method} {path} {name}");
             let mut wrong = vec![json!([right]), json!(1.5)];
             if !right.is_object() {
                 wrong.push(json!({ name: right }));
@@ -138,7 +139,8 @@ async fn bodies_of_another_shape_are_refused_field_by_field() {
             refuses(&twice.send().await, &pointer, "duplicate_field", &what);
         }
         for name in required {
-            let (pointer, what) = (format!("/{name}"), format!("{method} {path} {name}"));
+            let pointer = format!("/{name}");
+            let what = format!("{method} {path} {name}");
             let mut body = body.clone();
             body[name] = Value::Null;
             refuses(&send(&body).await, &pointer, "invalid_type", &what);

@@ -101,7 +101,8 @@ async fn a_known_address_gets_the_same_response_and_another_mail() {
     signed_up(&site, "a@example.com").await;
     let body = |email| json!({ "email": email });
     let ask = |email| post(&site, "/v1/auth/password-resets", &body(email)).send();
-    let (known, unknown) = (ask("a@example.com").await, ask("b@example.com").await);
+    let known = ask("a@example.com").await;
+    let unknown = ask("b@example.com").await;
     assert_eq!((known.status, &known.body), (unknown.status, &unknown.body));
     assert_eq!(ask("a@example.com").await.status, 202, "too soon, which would tell");
     let names =

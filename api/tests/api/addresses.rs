@@ -230,7 +230,8 @@ async fn bad_input_is_refused_with_its_pointer() {
 async fn an_address_has_a_limit_as_a_whole() {
     let site = Site::start().await;
     let letters = |count| "\u{1f3e0}".repeat(count);
-    let (mut body, product) = (least(&letters(50)), shipped(&site, 1).await);
+    let mut body = least(&letters(50));
+    let product = shipped(&site, 1).await;
     body["line1"] = letters(200).into();
     let address = post(&site, 1, &body).send().await.is(201);
     body["line2"] = letters(200).into();
@@ -409,7 +410,8 @@ async fn a_customer_has_twenty_addresses_at_most_in_pages_of_both_directions() {
 #[tokio::test]
 async fn another_customers_address_is_not_found() {
     let site = Site::start().await;
-    let (address, product) = (saved(&site, 1, "Kim").await, shipped(&site, 3).await);
+    let address = saved(&site, 1, "Kim").await;
+    let product = shipped(&site, 3).await;
     for (method, path) in
         [("GET", LIST), ("POST", LIST), ("GET", &path(&address)), ("DELETE", &path(&address))]
     {

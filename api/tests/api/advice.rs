@@ -54,7 +54,8 @@ async fn each_risky_setting_is_named_until_it_is_changed() {
 #[tokio::test]
 async fn paid_test_orders_are_named_in_production() {
     let site = Site::start().await;
-    let (sale, customer) = (site.sale(5, 5).await, site.customer(1));
+    let sale = site.sale(5, 5).await;
+    let customer = site.customer(1);
     let transfer = site.order(1, "transfer", &sale, 1).send().await.is(201);
     let settle = site.post(&path(&transfer, "/v1/admin/orders", "/settlements"));
     settle.token(&site.admin()).key("k").send().await.is(201);

@@ -78,7 +78,8 @@ async fn an_order_is_found_by_its_number_and_by_its_customers_email() {
     let order =
         place(&site, access(&logged_in(&site, "kim@example.com").await), &[(&sale, 1)]).await;
     place(&site, &site.customer(2), &[(&sale, 1)]).await;
-    let (number, support) = (text(&order, "number"), site.token(9, Role::Support));
+    let number = text(&order, "number");
+    let support = site.token(9, Role::Support);
     let ask = |query: &str| site.get(&format!("/v1/admin/orders?{query}")).token(&support).send();
 
     for query in [
@@ -125,7 +126,8 @@ async fn an_order_is_found_by_its_number_and_by_its_customers_email() {
 #[tokio::test]
 async fn the_export_can_be_summed_and_labels_leave_refunded_units_out() {
     let site = Site::start().await;
-    let (lamps, cups) = (sale_at(&site, "Lamp", 1250).await, sale_at(&site, "Cup", 300).await);
+    let lamps = sale_at(&site, "Lamp", 1250).await;
+    let cups = sale_at(&site, "Cup", 300).await;
     let order = place(&site, &site.customer(1), &[(&lamps, 1), (&cups, 3)]).await;
     let paid = step(&site, &order, "settlements", json!({ "reference": "transfer 7" })).await;
     let units = [&lamps, &cups].map(|sale| json!({ "sale_id": sale["id"], "quantity": 1 }));
@@ -169,7 +171,8 @@ async fn a_file_ships_by_number_and_corrects_a_tracking_number() {
     let site = Site::start().await;
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1250).await, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;
-    let (id, number) = (text(&order, "id"), text(&order, "number"));
+    let id = text(&order, "id");
+    let number = text(&order, "number");
     // A correction can be taken back, and an empty carrier keeps its value.
     for (cells, counts, shown) in [
         ("A1,DHL", [1, 0, 0], "A1,DHL"),
@@ -198,7 +201,8 @@ async fn a_file_ships_by_number_and_corrects_a_tracking_number() {
 #[tokio::test]
 async fn an_order_over_two_sales_counts_for_each_with_its_share() {
     let site = Site::start().await;
-    let (lamps, cups) = (sale_at(&site, "Lamp", 1000).await, sale_at(&site, "Cup", 500).await);
+    let lamps = sale_at(&site, "Lamp", 1000).await;
+    let cups = sale_at(&site, "Cup", 500).await;
     let order = place(&site, &site.customer(1), &[(&lamps, 1), (&cups, 2)]).await;
     place(&site, &site.customer(2), &[(&lamps, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;

@@ -144,7 +144,8 @@ async fn failure_never_looks_sold_out() {
 async fn reads_show_window_and_phase() {
     let site = Site::start().await;
     let product = site.product("T-shirt", 10).await;
-    let (opens_at, closes_at) = (site.instant(3_600_000), site.instant(7_200_000));
+    let opens_at = site.instant(3_600_000);
+    let closes_at = site.instant(7_200_000);
     let more = json!({ "opens_at": opens_at, "closes_at": closes_at, "units": 4 });
     let sale = site.sale_of(&product, more).await;
     let shown = site.get(&path(&sale, "/v1/sales", "")).send().await.is(200);

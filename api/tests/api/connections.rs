@@ -68,7 +68,8 @@ async fn connected() -> Shop {
 async fn changing_the_secret_key_during_checkouts_fails_no_payment() {
     let shop = connected().await;
     shop.paid("stripe").await;
-    let (before, during) = (shop.authorized("stripe").await, shop.authorized("stripe").await);
+    let before = shop.authorized("stripe").await;
+    let during = shop.authorized("stripe").await;
     shop.stripe.hold(Operation::Confirm);
     let change = async {
         eventually(async || (shop.stripe.running() > 0).then_some(()).ok_or(String::new())).await;
@@ -141,7 +142,8 @@ async fn settings_that_fail_their_test_change_nothing() {
 #[tokio::test]
 async fn switching_accounts_or_removing_a_provider_does_not_strand_payments() {
     let shop = connected().await;
-    let (site, other) = (&shop.site, Provider::stripe().await);
+    let site = &shop.site;
+    let other = Provider::stripe().await;
     shop.paid("stripe").await;
     let open = shop.authorized("stripe").await;
     assert_eq!(remove(site, "stripe").await.is_problem(409, "payments_open")["payments"], 1);
@@ -182,7 +184,9 @@ async fn the_previous_webhook_secret_lasts_three_days() {
 
 #[tokio::test]
 async fn admins_are_notified_of_a_new_relay_through_the_old_one() {
-    let (site, old, new) = (Site::start().await, Relay::start().await, Relay::start().await);
+    let site = Site::start().await;
+    let old = Relay::start().await;
+    let new = Relay::start().await;
     set(&site, "smtp", &relay_at(&old)).await.is(200);
     accounts::admin(&site).await;
     new.refuse(|step, _| (step == "MAIL").then_some("550 5.7.1 sender not verified"));
@@ -200,7 +204,8 @@ async fn admins_are_notified_of_a_new_relay_through_the_old_one() {
 
 #[tokio::test]
 async fn a_relay_has_settings_for_mass_mail() {
-    let (site, relay) = (Site::start().await, Relay::start().await);
+    let site = Site::start().await;
+    let relay = Relay::start().await;
     set(&site, "smtp", &relay_at(&relay)).await.is(200);
     for (field, value) in
         [("bulk_from", json!("news")), ("bulk_headers", json!(["Bcc: eve@example.com"]))]
@@ -237,7 +242,8 @@ async fn in_production_only_the_master_key_can_change_connections_or_invite_host
         ..ApiOptions::default()
     })
     .await;
-    let (session, relay) = (accounts::admin(&site).await, Relay::start().await);
+    let session = accounts::admin(&site).await;
+    let relay = Relay::start().await;
     let invitation = json!({ "public_key": "3d".repeat(32) });
     for (method, path, body, status) in [
         ("PATCH", format!("{PATH}/smtp"), relay_at(&relay), 200),

@@ -110,7 +110,8 @@ async fn a_change_takes_the_password_and_another_valid_address() {
 #[tokio::test]
 async fn responses_do_not_tell_whether_the_new_address_has_an_account() {
     let site = start().await;
-    let (tokens, taken) = (user(&site, OLD).await, "taken@example.com");
+    let tokens = user(&site, OLD).await;
+    let taken = "taken@example.com";
     signed_up(&site, taken).await;
     for email in [taken, NEW] {
         assert_eq!(request_with(&site, &tokens, email, PASSWORD).await.is(202), json!({}));
@@ -131,7 +132,8 @@ fn other_than(code: &str) -> &'static str {
 #[tokio::test]
 async fn a_code_is_for_one_account_with_its_present_address_and_password() {
     let site = start().await;
-    let (tokens, other) = (user(&site, OLD).await, user(&site, "other@example.com").await);
+    let tokens = user(&site, OLD).await;
+    let other = user(&site, "other@example.com").await;
     let code = requested(&site, &tokens, NEW).await;
     confirm(&site, &other, NEW, &code).await.is_problem(400, "code_invalid");
     let sign_up = json!({ "email": NEW, "code": code });

@@ -36,7 +36,9 @@ fn order_events(currency: Currency) -> Vec<Event> {
         ReturnRequested, Returned, Shipping,
     };
     let line = |pool| EventLine { pool, quantity: 1, unit_price: PRICE };
-    let (order, lines, pay_by) = (ORDER, vec![line(POOL)], NOW.plus(900_000));
+    let order = ORDER;
+    let lines = vec![line(POOL)];
+    let pay_by = NOW.plus(900_000);
     let tracking_no = Some("00340434161094042557".to_owned());
     let steps = [
         (PaymentPending, Paid),
@@ -94,7 +96,9 @@ fn payment_events() -> Vec<Event> {
         Received, RefundChanged, RefundFailed, RefundRequested, Refunded, Reviewed,
         TransferReversed,
     };
-    let (payment, refund, amount) = (ORDER.payment(), RefundId::new(OTHER_ID), PRICE);
+    let payment = ORDER.payment();
+    let refund = RefundId::new(OTHER_ID);
+    let amount = PRICE;
     let code = |what| match what {
         Declined | Failed => Some("card_declined".into()),
         DisputeClosed => Some("lost".into()),

@@ -115,7 +115,8 @@ impl Shop {
             return chosen;
         }
         let payment = chosen.json();
-        let (checkout, amount) = (&payment["checkout"], &payment["amount"]["amount"]);
+        let checkout = &payment["checkout"];
+        let amount = &payment["amount"]["amount"];
         let mut body = json!({ "amount": amount });
         if let Some(order_id) = checkout["provider_order_id"].as_str() {
             body["payment_key"] = self.toss.authenticate(order_id, amount.as_i64().unwrap()).into();
@@ -181,7 +182,8 @@ impl Shop {
     }
 
     fn orders(&self) -> Vec<Arc<Order>> {
-        let (mut all, mut after) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut after = None;
         loop {
             let read = |rows: &firstcome_storage::query::ReadView| {
                 rows.orders(OrderFilter::default(), Direction::Ascending, after, 500)
@@ -226,7 +228,8 @@ async fn any_fault_script_settles_at_level_1() {
 
 async fn settles(level: Level, scripts: u32) {
     let scripts = std::env::var("PROPTEST_CASES").map_or(scripts, |count| count.parse().unwrap());
-    let (toss, stripe) = (Provider::toss().await, Provider::stripe().await);
+    let toss = Provider::toss().await;
+    let stripe = Provider::stripe().await;
     let options = PaymentOptions { stripe: stripe.options().stripe, ..toss.options() };
     let payments = Providers::new(&options).unwrap().pausing(Duration::from_millis(20));
     let (site, day) = morning_at(level, payments).await;
@@ -283,7 +286,8 @@ async fn settles(level: Level, scripts: u32) {
     for order in &orders {
         let payment = order.payment_id().to_string();
         let is_paid = order.payment.status == PaymentStatus::Paid;
-        let (kept, due) = (shop.kept(&payment), if is_paid { order.total } else { 0 });
+        let kept = shop.kept(&payment);
+        let due = if is_paid { order.total } else { 0 };
         if kept != due {
             let (seed, _, script) =
                 played.iter().find(|(_, it, _)| it.as_ref() == Some(&payment)).unwrap();

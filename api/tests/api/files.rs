@@ -43,7 +43,8 @@ pub(crate) async fn table(site: &Site, what: &str) -> Value {
 /// The content of a chunked response (RFC 9112, 7.1), which must have its end.
 pub(crate) fn whole(reply: &Reply) -> Vec<u8> {
     assert_eq!(reply.header("transfer-encoding"), Some("chunked"));
-    let (mut rest, mut all) = (reply.body.as_slice(), Vec::new());
+    let mut rest = reply.body.as_slice();
+    let mut all = Vec::new();
     loop {
         let end = rest.windows(2).position(|two| two == b"\r\n").expect("a size");
         let size = std::str::from_utf8(&rest[..end]).unwrap();

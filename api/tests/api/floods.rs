@@ -111,9 +111,11 @@ async fn no_public_route_lets_one_client_stop_another_buyer() {
              content-length: 0\r\n\r\n"
         );
         // A new address each time, because the last one has used up its rate limits.
-        let (address, mut flood) = (Ipv4Addr::new(127, 0, 1, number), JoinSet::new());
+        let address = Ipv4Addr::new(127, 0, 1, number);
+        let mut flood = JoinSet::new();
         for connection in 0..CONNECTIONS + 8 {
-            let (mut stream, request) = (shop.connect_from(address).await, request.clone());
+            let mut stream = shop.connect_from(address).await;
+            let request = request.clone();
             let is_read = connection % 8 == 0;
             // The node may close any of these connections.
             stream.write_all(request.repeat(PIPELINED).as_bytes()).await.ok();
@@ -141,7 +143,8 @@ async fn no_public_route_lets_one_client_stop_another_buyer() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_node_closes_connections_that_read_nothing() {
-    let (shop, mut unread) = (Shop::start().await, Vec::new());
+    let shop = Shop::start().await;
+    let mut unread = Vec::new();
     let request =
         format!("GET {} HTTP/1.1\r\nhost: x\r\n\r\n", shop.picture["url"].as_str().unwrap());
     // One address cannot fill the node, so a second one takes the rest.
@@ -174,7 +177,8 @@ async fn a_node_that_is_short_of_connections_sends_pollers_away_for_longer_and_l
         let seconds: u32 = reply.header("x-poll-interval").unwrap().parse().unwrap();
         (seconds, (reply.header("connection") != Some("close")).then_some(stream))
     };
-    let (mut kept, mut waits) = (Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut waits = Vec::new();
     while waits.len() < 50 {
         match poll("").await {
             (_, Some(stream)) => kept.push(stream),
@@ -201,7 +205,8 @@ async fn the_requests_of_one_client_do_not_look_like_a_crowd() {
     {
         let limits = RateLimits { loopback, public_read_ip: None, ..RateLimits::default() };
         let options = ApiOptions { limits, ..ApiOptions::default() };
-        let (shedder, site) = (options.shedder.clone(), Site::start_with(options).await);
+        let shedder = options.shedder.clone();
+        let site = Site::start_with(options).await;
         let request =
             |last| format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: {last}\r\n\r\n");
         let began = std::time::Instant::now();

@@ -44,7 +44,8 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     let site = Site::start().await;
     let user = crate::accounts::signed_up(&site, "kim@example.com").await;
     let user: firstcome_domain::UserId = user["id"].as_str().unwrap().parse().unwrap();
-    let (admin, customer) = (site.admin(), site.customer(user.get()));
+    let admin = site.admin();
+    let customer = site.customer(user.get());
     let create = async |list: &str, token: &str, body: Value| {
         site.post(list).token(token).key("k").json(&body).send().await.is(201)
     };
@@ -63,7 +64,8 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     };
     patch("/v1/admin/settings", "/v1/admin/settings", &admin, timers).await.1.is(200);
     let logo = site.post("/v1/admin/images").token(&admin).raw("image/png", png(1, 100));
-    let (logo, links) = (logo.send().await.is(201), json!([{ "label": "Us", "url": "/" }]));
+    let logo = logo.send().await.is(201);
+    let links = json!([{ "label": "Us", "url": "/" }]);
     let defaults = site.get("/v1/shop").send().await.is(200);
     let profile = json!({
         "url": "https://shop.example", "name": "Lamps", "time_zone": "UTC", "currency": "KRW",
@@ -78,7 +80,8 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     patch("/v1/shop", "/v1/admin/shop", &admin, profile).await.1.is(200);
 
     let document = site.get("/openapi.json").send().await.is(200);
-    let (mut removed, mut refused) = (0, 0);
+    let mut removed = 0;
+    let mut refused = 0;
     for (route, operation) in operations(&document, "patch") {
         // Where nothing can be removed, the body is refused before the object is looked for.
         let (id, token) = match route {

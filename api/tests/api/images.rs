@@ -172,9 +172,11 @@ async fn level_1_has_no_pictures() {
 #[tokio::test]
 async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
     let site = Site::start().await;
-    let (large, small) = (png(1, 9_000), png(2, 900));
+    let large = png(1, 9_000);
+    let small = png(2, 900);
     let image = upload(&site, &large).send().await.is(201);
-    let (id, url) = (image["id"].as_str().unwrap(), image["url"].as_str().unwrap());
+    let id = image["id"].as_str().unwrap();
+    let url = image["url"].as_str().unwrap();
     let shrink = async |of: &str, file: &[u8]| {
         let ask = site.post(&format!("{IMAGES}?small_of={of}")).token(&site.operator());
         ask.raw("image/png", file.into()).send().await
@@ -210,7 +212,8 @@ async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
 async fn an_upload_loses_its_location_and_an_older_picture_is_marked() {
     let site = Site::start().await;
     let photo = include_bytes!("../../../jepsen/fuzz/corpus/picture_location/exif-big-endian.jpg");
-    let (id, bytes) = (ImageId::new(7), u32::try_from(photo.len()).unwrap());
+    let id = ImageId::new(7);
+    let bytes = u32::try_from(photo.len()).unwrap();
     let chunk = ImageChunk { image: id, number: 0, bytes: ChunkBytes(photo.into()) };
     let add = ImageAdd { id, format: ImageFormat::Jpeg, bytes, width: 24, height: 16 };
     for action in [Action::ImageChunkPut(ImageChunkPut { chunk }), Action::ImageAdd(add)] {
@@ -250,9 +253,11 @@ async fn a_wrong_format_or_character_is_named() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_existing_picture_is_resized_after_the_upgrade_and_deleted_with_its_sizes() {
-    let (site, photo) = (Site::start_at(Level::FOURTH, ApiOptions::default()).await, photo());
+    let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
+    let photo = photo();
     let image = upload(&site, &photo).send().await.is(201);
-    let (id, url) = (image["id"].as_str().unwrap(), image["url"].as_str().unwrap());
+    let id = image["id"].as_str().unwrap();
+    let url = image["url"].as_str().unwrap();
     let sized = async |size| settled(&site, &format!("{url}?size={size}")).await;
     assert!(sized("small").await.body == photo);
 

@@ -95,7 +95,8 @@ async fn staff_find_the_orders_of_a_shops_own_user_by_the_name_they_have_there()
     let order = |name: &'static str| {
         site.post("/v1/orders").token(&token(name)).key(name).json(&body).send()
     };
-    let (alices, bobs) = (order("alice").await.is(201), order("bob").await.is(201));
+    let alices = order("alice").await.is(201);
+    let bobs = order("bob").await.is(201);
     assert_eq!(alices["external_subject"], Value::Null, "only staff see it");
     let shown = without_actions(staff_order(&site, &alices, &site.operator()).await);
     assert_eq!((&shown["external_subject"], &shown["issuer"]), (&json!("alice"), &json!("shop")));

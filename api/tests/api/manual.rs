@@ -10,7 +10,8 @@ async fn every_file_is_served_to_anyone_and_kept_out_of_search_indexes() {
     let first = String::from_utf8(site.get("/manual").send().await.body).unwrap();
     let (_, sidebar) = first.split_once("<nav").unwrap();
     for file in File::all() {
-        let (url, name) = (file.url(), file.name());
+        let url = file.url();
+        let name = file.name();
         let reply = site.get(&url).send().await;
         assert_eq!(reply.status, 200, "{url}");
         assert_eq!(reply.header("x-robots-tag"), Some("noindex, nofollow"), "{url}");

@@ -51,7 +51,8 @@ async fn limited_by(site: &Site, identity: &str) -> Value {
 }
 
 async fn draw(site: &Site, identity: &str) -> Value {
-    let (opening, opens_at) = (json!({ "mode": "draw" }), site.instant(3_600_000));
+    let opening = json!({ "mode": "draw" });
+    let opens_at = site.instant(3_600_000);
     sale(site, json!({ "opening": opening, "opens_at": opens_at, "limit_by": [identity] })).await
 }
 
@@ -80,7 +81,8 @@ pub(crate) async fn leave(site: &Site, token: &str, entry: &Value) {
 }
 
 async fn erase(site: &Site, id: &Value) {
-    let (user, admin) = (format!("/v1/admin/users/{}", id_of(id)), site.admin());
+    let user = format!("/v1/admin/users/{}", id_of(id));
+    let admin = site.admin();
     let shown = site.get(&user).token(&admin).send().await;
     let ask = site.ask("DELETE", &user).token(&admin);
     let erased = ask.header("if-match", shown.header("etag").unwrap()).send().await;
@@ -139,7 +141,8 @@ async fn four_spellings_of_a_mailbox_buy_one_unit_where_the_sale_or_the_setting_
 #[tokio::test]
 async fn a_purchase_outlasts_the_erasure_of_its_buyer() {
     let site = start_at(Level::KNOWN).await;
-    let (sale, ann) = (limited_by(&site, "mailbox").await, account(&site, "ann@example.com").await);
+    let sale = limited_by(&site, "mailbox").await;
+    let ann = account(&site, "ann@example.com").await;
     let bought = order(&site, &ann, &sale).await.is(201);
     settle(&site, &bought).await;
     let step = |list, step, token: &str| site.post(&path(&bought, list, step)).token(token).send();
@@ -192,7 +195,8 @@ async fn a_mailbox_enters_a_draw_once_whatever_becomes_of_its_account() {
 async fn accounts_with_one_claim_are_one_person() {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "claim").await;
-    let (ann, alias) = (external("ann", json!("4711")), external("alias", json!(4711)));
+    let ann = external("ann", json!("4711"));
+    let alias = external("alias", json!(4711));
     let held = order(&site, &ann, &sale).await.is(201);
     assert_refused(&order(&site, &alias, &sale).await);
     order(&site, &external("bo", json!("4712")), &sale).await.is(201);
@@ -239,7 +243,8 @@ async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
     // A claim is left out at level 1.
     order(&site, &external("bo", json!("4711")), &sale(&site, json!({})).await).await.is(201);
     // The first of all users has a key and an address that were sealed for another.
-    let (id, mut copied) = (UserId::new(1), before.account.clone().unwrap());
+    let id = UserId::new(1);
+    let mut copied = before.account.clone().unwrap();
     copied.email_index = EmailIndex([7; 32]);
     let data_key = before.data_key.clone().unwrap();
     let action =

@@ -28,7 +28,8 @@ fn address() -> Value {
 #[tokio::test]
 async fn an_order_is_placed_found_and_shipped_with_pasted_values() {
     let site = Site::start().await;
-    let (buyer, admin) = (site.customer(1), site.admin());
+    let buyer = site.customer(1);
+    let admin = site.admin();
     let lamp = site.product("Lamp", 5).await;
     let order = |id: Value| {
         let line = json!({ "product_id": id, "sale_id": "", "quantity": 1 });

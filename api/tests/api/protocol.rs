@@ -280,7 +280,8 @@ async fn no_secret_appears_in_output() {
 #[tokio::test]
 async fn an_unread_body_leaves_the_connection_usable() {
     let site = Site::start().await;
-    let (address, body) = (site.address().to_owned(), "x".repeat(1 << 20));
+    let address = site.address().to_owned();
+    let body = "x".repeat(1 << 20);
     // A node waits 20 ms for such a body, which a busy machine may miss. So its time stands still:
     // paused time does not advance while a blocking task runs.
     tokio::time::pause();

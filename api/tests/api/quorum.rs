@@ -36,7 +36,8 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
         Node::start(options, Shop)
     };
     let (one, two) = tokio::join!(start(0), start(1));
-    let (one, two) = (one.unwrap(), two.unwrap());
+    let one = one.unwrap();
+    let two = two.unwrap();
     let site = Site::serving_with(one.clone(), &master, dir, ApiOptions::default()).await;
     site.led().await;
     let sale = site.sale(5, 5).await;

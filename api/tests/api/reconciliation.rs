@@ -39,7 +39,8 @@ pub(crate) fn seconds(day: u32) -> i64 {
 pub(crate) fn findings(report: &Value) -> BTreeMap<&str, (&str, Option<i64>)> {
     let findings = report["findings"].as_array().unwrap().iter();
     let found = findings.map(|it| {
-        let (payment, difference) = (it["payment_id"].as_str(), it["difference"].as_str());
+        let payment = it["payment_id"].as_str();
+        let difference = it["difference"].as_str();
         (payment.unwrap(), (difference.unwrap(), it["provider_amount"]["amount"].as_i64()))
     });
     found.collect()
@@ -149,7 +150,8 @@ async fn days_are_reconciled_by_themselves_an_hour_after_their_end() {
     }
     let lost = stripe.books(|books| {
         let (id, lost) = books.intents.iter().find(|(id, _)| books.refunded(id) == 0).unwrap();
-        let (id, payment) = (id.clone(), lost.payment.clone());
+        let id = id.clone();
+        let payment = lost.payment.clone();
         books.refund_in_dashboard(&id, 15_000);
         payment
     });

@@ -117,7 +117,8 @@ async fn in_production_the_master_key_resets_only_the_only_admin() {
     let role = |role: &str| json!({ "role": role });
     manage(&site, access(&root), &kim["id"], &role("admin")).await.is(200);
     let reset = |token: &str, body: Value| post(&site, RESETS, &body).token(token).send();
-    let (master, by_email) = (site.admin(), json!({ "email": ROOT }));
+    let master = site.admin();
+    let by_email = json!({ "email": ROOT });
     reset(&master, by_email.clone()).await.is_problem(403, "permission_denied");
     reset(access(&root), by_email.clone()).await.is_problem(403, "permission_denied");
     reset(access(&root), json!({ "user_id": kim["id"] })).await.is_problem(404, "not_found");

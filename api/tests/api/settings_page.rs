@@ -24,7 +24,8 @@ fn shown(name: &str, value: &Value) -> String {
 #[tokio::test]
 async fn the_manual_has_every_setting_with_its_default_and_its_limits() {
     let site = Site::start().await;
-    let (admin, path) = (site.admin(), "/v1/admin/settings");
+    let admin = site.admin();
+    let path = "/v1/admin/settings";
     let defaults = site.get(path).token(&admin).send().await.is(200);
     let document = site.get("/openapi.json").send().await.is(200);
     let schemas = &document["components"]["schemas"];
@@ -39,7 +40,8 @@ async fn the_manual_has_every_setting_with_its_default_and_its_limits() {
             range = format!("{min}\u{2013}{max}");
         }
         let meaning = schemas["Settings"]["properties"][name]["description"].as_str().unwrap();
-        let (default, meaning) = (shown(name, &defaults[name]), meaning.replace('\n', " "));
+        let default = shown(name, &defaults[name]);
+        let meaning = meaning.replace('\n', " ");
         writeln!(table, "| `{name}` | {default} | {range} | {meaning} |").unwrap();
     }
     let page = std::fs::read_to_string(PAGE).unwrap();

@@ -11,8 +11,10 @@ async fn staff_and_the_public_never_get_each_others_response() {
     let product = site.product("Lamp", 20).await;
     let sale = site.sale_of(&product, json!({ "units": 20, "disclosure": "hidden" })).await;
     let draft = site.product_of("Secret", 1, &json!({ "draft": true })).await;
-    let (stock, draft) = (path(&sale, "/v1/sales", "/stock"), path(&draft, "/v1/products", ""));
-    let (staff, customer) = (site.operator(), site.customer(1));
+    let stock = path(&sale, "/v1/sales", "/stock");
+    let draft = path(&draft, "/v1/products", "");
+    let staff = site.operator();
+    let customer = site.customer(1);
     for token in [Some(&staff), None, Some(&customer), Some(&staff), None] {
         let get =
             |path: &str| token.iter().fold(site.get(path), |ask, token| ask.token(token)).send();
@@ -30,9 +32,11 @@ async fn staff_and_the_public_never_get_each_others_response() {
 async fn a_purchase_shows_in_the_next_read() {
     let site = Site::start().await;
     let sale = site.sale(3, 1).await;
-    let (one, mut tags) = (path(&sale, "/v1/sales", "/stock"), Vec::new());
+    let one = path(&sale, "/v1/sales", "/stock");
+    let mut tags = Vec::new();
     for buyer in 0..3_u8 {
-        let (first, again) = (site.get(&one).send().await, site.get(&one).send().await);
+        let first = site.get(&one).send().await;
+        let again = site.get(&one).send().await;
         assert_eq!(first.is(200)["available"], 3 - buyer);
         assert_eq!((first.header("etag"), first.json()), (again.header("etag"), again.json()));
         let tag = again.header("etag").unwrap().to_owned();

@@ -76,7 +76,8 @@ async fn a_code_makes_one_account_and_opens_one_session() {
     let (one, two) = tokio::join!(send("one"), send("two"));
     let (key, won, lost) = if one.status == 200 { ("one", one, two) } else { ("two", two, one) };
     lost.is_problem(400, "code_invalid");
-    let (tokens, again) = (won.is(200), send(key).await.is(200));
+    let tokens = won.is(200);
+    let again = send(key).await.is(200);
     for field in ["user_id", "session_id", "refresh_token"] {
         assert!(tokens[field].is_string() && tokens[field] == again[field], "{field}");
     }
@@ -159,7 +160,8 @@ async fn staff_and_blocked_customers_get_the_same_answer_and_no_session() {
 #[tokio::test]
 async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
     let site = Site::start_with(options()).await;
-    let (root, ann) = (admin(&site).await, signed_in(&site, ANN).await);
+    let root = admin(&site).await;
+    let ann = signed_in(&site, ANN).await;
     let promote = async || {
         manage(&site, access(&root), &ann["user_id"], &json!({ "role": "operator" })).await
     };
@@ -168,7 +170,8 @@ async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
         "password_required"
     );
 
-    let (own, other) = (code(&site, ANN).await, code(&site, "bo@example.com").await);
+    let own = code(&site, ANN).await;
+    let other = code(&site, "bo@example.com").await;
     set_password(&site, &ann, json!({ "sign_in_code": other }))
         .await
         .is_problem(400, "code_invalid");
@@ -182,7 +185,8 @@ async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
     assert!(set_password(&site, &ann, json!({ "sign_in_code": own })).await.status < 300);
     is_refused(&site, ANN, &own).await;
 
-    let (by_password, by_code) = (logged_in(&site, ANN).await, signed_in(&site, ANN).await);
+    let by_password = logged_in(&site, ANN).await;
+    let by_code = signed_in(&site, ANN).await;
     let change = json!({ "email": "new@example.com", "sign_in_code": code(&site, ANN).await });
     let change =
         async || post(&site, "/v1/me/email-changes", &change).token(access(&by_code)).send().await;

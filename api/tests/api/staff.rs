@@ -268,7 +268,8 @@ async fn creating_twice_with_one_key_creates_once() {
     let body = json!({ "name": "Cup", "price": price, "stock": 3 });
     let create =
         || site.post("/v1/admin/products").token(&site.operator()).key("once").json(&body).send();
-    let (first, again) = (create().await, create().await);
+    let first = create().await;
+    let again = create().await;
     assert_eq!((first.status, &first.body), (201, &again.body));
     assert_eq!(again.header("idempotency-replayed"), Some("true"));
     let list = site.get("/v1/products").send().await.is(200);

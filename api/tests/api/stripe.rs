@@ -98,7 +98,8 @@ async fn client_secret_only_for_its_buyer() {
         let repeated = choose(&site, &order, "c").await;
         assert_eq!(repeated.header("idempotency-replayed"), Some("true"));
         assert_eq!(secret_of(&repeated.is(201)), secret);
-        let (node, dir) = (site.node.clone(), site.stop().await);
+        let node = site.node.clone();
+        let dir = site.stop().await;
         drop(node);
         for (name, bytes) in crate::site::written(&dir.path().join("n1")) {
             let found = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
@@ -174,7 +175,8 @@ async fn callbacks_of_stripe_are_signed() {
         let payment = choose(&site, &order(&site).await, "c").await.is(201);
         let object = json!({ "id": "pi_1", "metadata": { "payment_id": payment["id"] } });
         let body = json!({ "type": "payment_intent.succeeded", "data": { "object": object } });
-        let (body, now) = (body.to_string(), site.node.log_time().get() / 1000);
+        let body = body.to_string();
+        let now = site.node.log_time().get() / 1000;
         let call_back = |signature: String| {
             let ask = site.post("/v1/webhooks/stripe").header("stripe-signature", &signature);
             ask.raw("application/json", body.clone().into_bytes()).send()

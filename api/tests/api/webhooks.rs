@@ -67,9 +67,11 @@ impl Receiver {
 
     fn over(listener: TcpListener, answer: &'static str) -> Self {
         let address = listener.local_addr().unwrap();
-        let (answer, got) = (Arc::new(Mutex::new(answer)), Arc::default());
+        let answer = Arc::new(Mutex::new(answer));
+        let got = Arc::default();
         let receiver = Self { address, answer, got };
-        let (answer, got) = (Arc::clone(&receiver.answer), Arc::clone(&receiver.got));
+        let answer = Arc::clone(&receiver.answer);
+        let got = Arc::clone(&receiver.got);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(serve(stream, Arc::clone(&answer), Arc::clone(&got)));

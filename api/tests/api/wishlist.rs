@@ -84,7 +84,8 @@ async fn an_item_has_the_documented_shape_and_the_price_of_now() {
 #[tokio::test]
 async fn a_quantity_is_set_and_items_are_removed_and_cleared() {
     let site = Site::start().await;
-    let (cup, mug) = (site.product("Cup", 1).await, site.product("Mug", 1).await);
+    let cup = site.product("Cup", 1).await;
+    let mug = site.product("Mug", 1).await;
     put(&site, 1, &cup, 1).send().await.is(200);
     put(&site, 1, &mug, 1).send().await.is(200);
     let again = put(&site, 1, &cup, 100).send().await;

@@ -114,7 +114,8 @@ impl Shop {
         configure: impl FnOnce(&mut PaymentOptions),
         adjust: impl FnOnce(Providers) -> Providers,
     ) -> Self {
-        let (toss, stripe) = (Provider::toss().await, Provider::stripe().await);
+        let toss = Provider::toss().await;
+        let stripe = Provider::stripe().await;
         let mut options = PaymentOptions { stripe: stripe.options().stripe, ..toss.options() };
         configure(&mut options);
         let providers = Providers::new(&options).unwrap().pausing(Duration::from_millis(20));
@@ -254,7 +255,8 @@ impl Buyer<'_> {
     }
 
     pub(crate) async fn choose(&mut self, provider: &str) -> Reply {
-        let (path, key) = (path(&self.order, "/v1/orders", "/payments"), self.shop.next());
+        let path = path(&self.order, "/v1/orders", "/payments");
+        let key = self.shop.next();
         let reply = self.post(&path, &key.to_string(), &json!({ "provider": provider })).await;
         self.checkout = reply.json()["checkout"].take();
         let body = json!({ "amount": self.order["total"]["amount"] });
@@ -307,7 +309,8 @@ impl Buyer<'_> {
 
     /// The payment as its buyer sees it.
     pub(crate) async fn payment(&self) -> Value {
-        let (site, path) = (&self.shop.site, format!("/v1/payments/{}", self.payment_id()));
+        let site = &self.shop.site;
+        let path = format!("/v1/payments/{}", self.payment_id());
         site.get(&path).token(&site.customer(self.number)).send().await.is(200)
     }
 

@@ -25,7 +25,8 @@ pub(crate) fn post<'s>(site: &'s Site, path: &str, body: &Value) -> Ask<'s> {
 }
 
 pub(crate) async fn verified(site: &Site, email: &str) -> String {
-    let (body, before) = (json!({ "email": email }), codes(site, email).len());
+    let body = json!({ "email": email });
+    let before = codes(site, email).len();
     post(site, "/v1/auth/email-verifications", &body).send().await.is(202);
     let body = json!({ "email": email, "code": code(site, email, before + 1).await });
     let confirmed = post(site, "/v1/auth/email-verifications/confirm", &body).send().await.is(200);

@@ -174,7 +174,8 @@ impl Site {
     pub(crate) async fn with_keys(&self, master: &MasterKey) -> Self {
         self.keyring_watch.abort();
         self.workers.stop(|_| true);
-        let (node, dir) = (self.node.clone(), tempfile::tempdir().unwrap());
+        let node = self.node.clone();
+        let dir = tempfile::tempdir().unwrap();
         Self::serving_with(node, master, dir, ApiOptions::default()).await
     }
 
@@ -352,7 +353,8 @@ impl Site {
 
     pub(crate) fn instant(&self, from_now_ms: i64) -> String {
         let at = Millis::new(self.node.log_time().get() + from_now_ms);
-        let (seconds, ms) = (at.get() / 1000, at.get() % 1000);
+        let seconds = at.get() / 1000;
+        let ms = at.get() % 1000;
         let t = time::OffsetDateTime::from_unix_timestamp(seconds).unwrap();
         let date = t.date();
         let (h, m, s) = t.time().as_hms();
@@ -401,7 +403,8 @@ impl Site {
 /// Everything that is written: files of the log and the state, and a snapshot as it is sent.
 pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     // The server still holds the lock of the directory, so a copy is opened.
-    let (mut all, copy) = (Vec::new(), tempfile::tempdir().unwrap());
+    let mut all = Vec::new();
+    let copy = tempfile::tempdir().unwrap();
     for entry in std::fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
@@ -411,7 +414,8 @@ pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     let dir = DataDir::open(copy.path()).unwrap();
     let log = Log::open(&dir, LogOptions::default()).unwrap();
     let state = State::open(&dir, StateOptions::default(), log).unwrap();
-    let (mut snapshot, mut bytes) = (state.snapshot().unwrap(), Vec::new());
+    let mut snapshot = state.snapshot().unwrap();
+    let mut bytes = Vec::new();
     while let Some(chunk) = snapshot.next_chunk().unwrap() {
         bytes.extend_from_slice(&chunk);
     }

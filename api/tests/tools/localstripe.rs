@@ -26,7 +26,8 @@ impl LocalStripe {
              content-type: application/x-www-form-urlencoded\r\n\r\n{form}",
             form.len()
         );
-        let (mut stream, mut bytes) = (TcpStream::connect(&self.0).await.unwrap(), Vec::new());
+        let mut stream = TcpStream::connect(&self.0).await.unwrap();
+        let mut bytes = Vec::new();
         stream.write_all(request.as_bytes()).await.unwrap();
         stream.read_to_end(&mut bytes).await.unwrap();
         let reply = parse(&bytes);

@@ -53,7 +53,8 @@ async fn events_pass_through_nginx_as_they_happen() {
     let is_there = |program: &&str| Command::new(program).arg("-v").output().is_ok();
     let program = ["nginx", "/usr/sbin/nginx"].into_iter().find(is_there);
     let program = program.expect("nginx is missing: install it");
-    let (site, folder) = (Site::start().await, tempfile::tempdir().unwrap());
+    let site = Site::start().await;
+    let folder = tempfile::tempdir().unwrap();
     let sale = site.sale(1, 1).await;
     let watch = async {
         let nginx = Nginx::start(program, folder.path(), site.address()).await;

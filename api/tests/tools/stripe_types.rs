@@ -47,7 +47,8 @@ async fn exercise(shop: &Shop) {
 
     shop.stripe.fails(Operation::Confirm, 1, Fault::FailAfter);
     shop.stripe.fails(Operation::Confirm, 2, Fault::TooMany);
-    let (refunded, disputed) = (shop.paid("stripe").await, shop.paid("stripe").await);
+    let refunded = shop.paid("stripe").await;
+    let disputed = shop.paid("stripe").await;
     shop.stripe.books(|books| books.refund_status = "pending");
     refunded.cancel().await;
     shop.idle().await;

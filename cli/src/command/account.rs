@@ -77,7 +77,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                  {email} --code CODE\n"
             );
             let send = async |current_password| {
-                let (email, sign_in_code) = (email.clone(), sign_in_code.clone());
+                let email = email.clone();
+                let sign_in_code = sign_in_code.clone();
                 let body = EmailChangeRequest { email, current_password, sign_in_code };
                 client.send(op::request_email_change(&body)).await
             };

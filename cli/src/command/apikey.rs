@@ -110,7 +110,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
 /// Formats a new API key for the terminal, with the secret on its own line for copying.
 fn created(created: &NewApiKeyBody<'_>) -> String {
-    let (id, until, key) = (&created.api_key.id, &created.api_key.expires_at, &created.key);
+    let id = &created.api_key.id;
+    let until = &created.api_key.expires_at;
+    let key = &created.key;
     format!("{id} is valid until {until}; keep the key, it is not shown again:\n{key}\n")
 }
 

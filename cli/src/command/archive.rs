@@ -100,7 +100,9 @@ fn contents(contents: &ContentsBody) -> String {
 }
 
 async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
-    let (mut files, mut raw, mut cursor) = (Vec::new(), Vec::new(), None::<String>);
+    let mut files = Vec::new();
+    let mut raw = Vec::new();
+    let mut cursor = None::<String>;
     loop {
         let request = op::verify_archive_files().page(100, cursor.as_deref()).query("order", "asc");
         let response = client.send(request).await?;
@@ -120,7 +122,8 @@ async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
         output::json(&json!({ "object": "list", "data": raw, "next_cursor": null }));
     } else {
         for file in &lacking {
-            let (missing, intact) = (names(&file.missing), names(&file.intact));
+            let missing = names(&file.missing);
+            let intact = names(&file.intact);
             let number = file.file;
             output::line(&format!(
                 "file {number}: missing or damaged on {missing}; intact on {intact}"

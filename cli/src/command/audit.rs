@@ -213,7 +213,8 @@ mod tests {
     /// A whole new chain fits together, but not with what was logged before.
     #[test]
     fn a_rewritten_log_does_not_have_the_head_that_was_logged() {
-        let (entries, mut others) = (log(4), log(3));
+        let entries = log(4);
+        let mut others = log(3);
         let head = |at: usize| {
             let text = format!("{}:{}", at + 1, entries[at]["hash"].as_str().expect("a hash"));
             Some(text.parse::<Head>().expect("a head"))

@@ -148,7 +148,8 @@ pub(super) async fn await_order(
     client: &impl Fn() -> anyhow::Result<Client>,
     name: Option<&str>,
 ) -> anyhow::Result<AcmeBody> {
-    let (since, mut said) = (Instant::now(), None);
+    let since = Instant::now();
+    let mut said = None;
     while since.elapsed() < ORDER_TIME {
         // The node may be restarting.
         if let Ok(all) = client()?.get(op::get_certificates()).await {
@@ -194,7 +195,8 @@ fn own_certificate(
 }
 
 fn wrote(Issued { cert, key, expires_at }: &Issued, next: &str, format: Format) -> Exit {
-    let (cert, key) = (cert.to_string_lossy(), key.to_string_lossy());
+    let cert = cert.to_string_lossy();
+    let key = key.to_string_lossy();
     match format {
         Format::Json => output::json(&json!({"cert": cert, "key": key, "expires_at": expires_at})),
         Format::Text => {

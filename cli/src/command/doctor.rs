@@ -30,8 +30,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.operator_client()?;
     let response = client.send(op::get_diagnosis()).await?;
     let exit = print(&response, format, |found: &DiagnosisBody| {
-        let (quorum, advice) = (quorum(&found.quorum), labeled("advice", &found.advice));
-        let (alarms, checklist) = (alarms(&found.alarms), checklist(&found.checklist));
+        let quorum = quorum(&found.quorum);
+        let advice = labeled("advice", &found.advice);
+        let alarms = alarms(&found.alarms);
+        let checklist = checklist(&found.checklist);
         let links: String = found.links.chunk_by(|a, b| a.from == b.from).map(links).collect();
         let changes: String = found.leader_changes.iter().map(leader_change).collect();
         let disks: String = found.disks.iter().map(disk).collect();
@@ -78,7 +80,8 @@ fn checklist(items: &[ChecklistItem]) -> String {
         return String::new();
     }
     let open: Vec<&str> = items.iter().filter(|item| !item.done).map(|item| &*item.name).collect();
-    let (done, all) = (items.len() - open.len(), items.len());
+    let done = items.len() - open.len();
+    let all = items.len();
     let to_do =
         if open.is_empty() { String::new() } else { format!("; to do: {}", open.join(", ")) };
     format!("checklist: {done} of {all} done{to_do}\n")

@@ -71,7 +71,8 @@ async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow:
         Some(after) => after,
         None => client.get(op::get_time()).await?.revision.to_string(),
     };
-    let (mut cursor, mut has_connected) = (None::<String>, false);
+    let mut cursor = None::<String>;
+    let mut has_connected = false;
     loop {
         let events = op::list_events().filter("after", Some(&after).filter(|it| *it != OLDEST));
         let events = events.page(100, cursor.as_deref());

@@ -40,13 +40,15 @@ fn about(command: &Command) -> String {
 
 /// Returns clap's template for the help of `parent`, with its commands under these headings.
 fn template(parent: &Command, groups: &[(&str, Vec<&Command>)]) -> String {
-    let (bold, literal) = (parent.get_styles().get_header(), parent.get_styles().get_literal());
+    let bold = parent.get_styles().get_header();
+    let literal = parent.get_styles().get_literal();
     let width = parent.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or(0);
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for (heading, commands) in groups {
         text.push_str(&format!("\n{bold}{heading}:{bold:#}\n"));
         for command in commands {
-            let (name, mut about) = (command.get_name(), about(command).replacen(STAFF, "", 1));
+            let name = command.get_name();
+            let mut about = about(command).replacen(STAFF, "", 1);
             if let Some(first) = about.get_mut(..1) {
                 first.make_ascii_uppercase();
             }

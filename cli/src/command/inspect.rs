@@ -64,7 +64,8 @@ fn print(document: &Value, json: bool) {
 }
 
 fn hash(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
-    let (identity, applied) = (inspection.identity(), inspection.applied());
+    let identity = inspection.identity();
+    let applied = inspection.applied();
     let recomputed = inspection.recomputed_hash()?;
     let document = json!({
         "object": "state_hash",
@@ -99,7 +100,8 @@ fn log(files: &LogFiles, json: bool) -> anyhow::Result<Exit> {
     });
     print(&document, json);
     files.entries(0..u64::MAX, &mut |entry| {
-        let (index, bytes) = (entry.index, entry.bytes.len());
+        let index = entry.index;
+        let bytes = entry.bytes.len();
         match (describe_entry(&entry.bytes), json) {
             (Ok(known), true) => {
                 let line = json!({
@@ -111,7 +113,9 @@ fn log(files: &LogFiles, json: bool) -> anyhow::Result<Exit> {
             }
             (Ok(known), false) => {
                 let at = known.now.map(rfc3339::format).unwrap_or_default();
-                let (term, leader, kind) = (known.term, known.leader, known.kind);
+                let term = known.term;
+                let leader = known.leader;
+                let kind = known.kind;
                 output::line(&format!("{index:>10}  term {term} of {leader}  {kind:<16} {at}"));
             }
             (Err(error), true) => {
@@ -158,7 +162,8 @@ pub(super) fn check(inspection: &Inspection, json: bool) -> anyhow::Result<Exit>
 /// `revision` is only shown in the summary.
 pub(super) fn report(findings: &[Finding], revision: u64, json: bool) -> Exit {
     for finding in findings {
-        let (check, detail) = (&finding.check, &finding.detail);
+        let check = &finding.check;
+        let detail = &finding.detail;
         if json {
             let document = json!({"object": "finding", "check": check, "detail": detail});
             output::line(&document.to_string());

@@ -112,7 +112,8 @@ pub(super) async fn start(
     config: &Config,
     is_done: impl Fn(&InstallationBody) -> bool,
 ) -> anyhow::Result<Option<Started>> {
-    let (client, name) = (local_client(paths, config)?, config.settings.node_name());
+    let client = local_client(paths, config)?;
+    let name = config.settings.node_name();
     let master = credentials::load(&paths.key_file())?;
     let is_live = async || client.send_ok(op::live()).await.is_ok();
     if paths.has_systemd() {
@@ -121,7 +122,8 @@ pub(super) async fn start(
         let command = paths.start_command()?;
         say(&format!("Start the node with this command, in another terminal:\n\n  {command}\n"));
     }
-    let (since, mut has_said) = (Instant::now(), false);
+    let since = Instant::now();
+    let mut has_said = false;
     loop {
         let installation = client.get(op::get_installation()).await.ok().filter(&is_done);
         if let Some(installation) = installation
@@ -129,7 +131,8 @@ pub(super) async fn start(
         {
             return Ok(Some(Started { client, master, installation }));
         }
-        let (waited, is_live) = (since.elapsed(), is_live().await);
+        let waited = since.elapsed();
+        let is_live = is_live().await;
         let fail = |why: String| {
             let message =
                 format!("{name} is not ready. Repair this, and repeat the command:\n{why}");

@@ -157,14 +157,16 @@ async fn install(
     lost: Option<&Config>,
 ) -> anyhow::Result<Config> {
     paths.require_no_data()?;
-    let (own, token) = (own_settings(args)?, read_token()?);
+    let own = own_settings(args)?;
+    let token = read_token()?;
     if let Some(lost) = lost.filter(|_| paths.has_systemd()) {
         unit::stop(lost.settings.node_name())?;
     }
     let (_echoing, mut request) = listen(args).await?;
 
     // Written first, so that this host can repeat a request whose reply was lost.
-    let (secret_file, is_new) = (paths.dir().join("join.secret"), !paths.dir().exists());
+    let secret_file = paths.dir().join("join.secret");
+    let is_new = !paths.dir().exists();
     let earlier = std::fs::read_to_string(&secret_file).ok();
     request.secret = earlier.clone().unwrap_or(hex::encode(random_key()?));
     paths.write_private(&secret_file, &request.secret)?;
@@ -215,12 +217,15 @@ fn read_token() -> anyhow::Result<Token> {
 /// can test them. Fails unless the peer and API ports are free. Returns the listener tasks, which
 /// stop when dropped, and the join request without its secret.
 async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
-    let (echo, mut echoing) = (format!("{:032x}", rand::random::<u128>()), JoinSet::new());
-    let (address, peer_port) = (args.address, args.peer_port);
+    let echo = format!("{:032x}", rand::random::<u128>());
+    let mut echoing = JoinSet::new();
+    let address = args.address;
+    let peer_port = args.peer_port;
     let bind = async |key, port| node::bind(key, &listening_at(address, port)).await;
     drop(bind("--port", args.port).await?);
     echoing.spawn(serve_echo(bind("--peer-port", peer_port).await?, echo.clone()));
-    let (mut listening, mut busy) = (Vec::new(), Vec::new());
+    let mut listening = Vec::new();
+    let mut busy = Vec::new();
     for port in [80, 443] {
         match bind("", port).await {
             Ok(listener) => {
@@ -249,9 +254,12 @@ async fn request_admission(
     request: &JoinRequest,
     may_be_used: &mut bool,
 ) -> Result<JoinResponse<SettingsFile>, ExitError> {
-    let (line, key, since) = (json!(request).to_string(), token.key(), Instant::now());
+    let line = json!(request).to_string();
+    let key = token.key();
+    let since = Instant::now();
     loop {
-        let (mut failures, mut is_worth_waiting) = (Vec::new(), false);
+        let mut failures = Vec::new();
+        let mut is_worth_waiting = false;
         for peer in &token.peers {
             let why = match call_with_invitation(peer, (&key, token.member), &line)
                 .await

@@ -70,7 +70,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     };
     let wait = Duration::from_secs(args.wait);
     let send = async |password| {
-        let (email, code) = (email.clone(), args.code.clone());
+        let email = email.clone();
+        let code = args.code.clone();
         let mut body = LoginRequest { email, password, device_token: None, code };
         let response = log_in(&client, &body, wait, json).await?;
         if response.has_code(Code::SecondFactorRequired) && std::io::stdin().is_terminal() {
@@ -164,7 +165,8 @@ async fn log_in(
     wait: Duration,
     json: bool,
 ) -> anyhow::Result<Response> {
-    let (began, mut tries) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut tries = 0;
     loop {
         let response = client.send(op::log_in(body)).await?;
         let is_busy = response.has_code(Code::AuthBusy) || response.has_code(Code::Overloaded);

@@ -233,7 +233,8 @@ impl Cli {
 
     /// Runs the command.
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (json, format) = (self.json, self.format());
+        let json = self.json;
+        let format = self.format();
         firstcome_terminal::output::FORMAT.get_or_init(|| format);
         match self.command {
             Command::Init(args) => init::run(args, format),

@@ -147,7 +147,8 @@ async fn add(
     if is_valid(&added.certificate.expires_at) {
         return Ok(added);
     }
-    let (name, certificate) = (added.name, added.certificate);
+    let name = added.name;
+    let certificate = added.certificate;
     let message = format!(
         "{name} has no certificate, so buyers cannot use it yet: {}\n  the other names keep working. The next order \
          is {}; `sudo firstcome certs renew` orders now, and `sudo firstcome name remove {name}` gives up",

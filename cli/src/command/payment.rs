@@ -261,8 +261,8 @@ async fn reconcile(
 
     loop {
         let response = client.send_ok(op::list_reconciliations().query("day", day)).await?;
-        let (page, raw): (List<ReconciliationBody>, List<Value>) =
-            (response.parse()?, response.parse()?);
+        let page: List<ReconciliationBody> = response.parse()?;
+        let raw: List<Value> = response.parse()?;
         let mut rows = page.data.into_iter().zip(raw.data);
         if let Some(done) =
             rows.find(|(row, _)| row.provider.as_str() == provider && row.requested_at.is_none())

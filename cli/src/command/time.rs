@@ -88,12 +88,13 @@ fn offset_in(name: &str, local: DateTime) -> Result<Offset, String> {
         AmbiguousOffset::Gap { before, after } => ("skips", before, after),
         AmbiguousOffset::Fold { before, after } => ("repeats", before, after),
     };
-    let (before, after) = (written(local, before), written(local, after));
+    let before = written(local, before);
+    let after = written(local, after);
     Err(format!("daylight saving {what} {local} in {name}: write {before} or {after}"))
 }
 
 fn written(local: DateTime, offset: Offset) -> String {
-    let (sign, minutes) =
-        (if offset.is_negative() { '-' } else { '+' }, offset.seconds().abs() / 60);
+    let sign = if offset.is_negative() { '-' } else { '+' };
+    let minutes = offset.seconds().abs() / 60;
     format!("{local}{sign}{:02}:{:02}", minutes / 60, minutes % 60)
 }

@@ -248,7 +248,8 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
     if !paths.is_system {
         return Ok(());
     }
-    let (name, text) = (config.settings.node_name(), fs::read_to_string(unit::FILE).ok());
+    let name = config.settings.node_name();
+    let text = fs::read_to_string(unit::FILE).ok();
     if paths.has_systemd() && text.is_some() {
         unit::stop(name)?;
         drop(unit::run("systemctl", &["reset-failed", &format!("firstcome@{name}")]));

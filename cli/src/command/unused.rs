@@ -22,7 +22,8 @@ const REMOTE: [Flag; 6] =
 
 /// Returns a warning for each flag on the command line that does nothing.
 pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
-    let (mut words, mut verb) = (Vec::new(), matches);
+    let mut words = Vec::new();
+    let mut verb = matches;
     while let Some((word, inner)) = verb.subcommand() {
         words.push(word);
         verb = inner;

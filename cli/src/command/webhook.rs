@@ -167,12 +167,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
 /// Formats a webhook for the terminal, with its signing secret on its own line for copying.
 fn with_secret(created: &WebhookWithSecret<'_>) -> String {
-    let (id, url, secret) = (&created.webhook.id, &created.webhook.url, &created.secret);
+    let id = &created.webhook.id;
+    let url = &created.webhook.url;
+    let secret = &created.secret;
     format!("{id} sends to {url}; keep the secret, it is not shown again:\n{secret}\n")
 }
 
 fn tested(delivery: &DeliveryBody) -> String {
-    let (id, took, status) = (&delivery.event_id, delivery.took_ms, delivery.status.cell());
+    let id = &delivery.event_id;
+    let took = delivery.took_ms;
+    let status = delivery.status.cell();
     match delivery.code.as_deref() {
         None => format!("{id} was accepted with {status} after {took} ms\n"),
         Some("status") => format!("{id} was refused with {status} after {took} ms\n"),

@@ -108,7 +108,8 @@ mod tests {
     #[test]
     fn replacing_a_file_removes_what_a_killed_command_left_of_it() {
         let dir = tempfile::tempdir().unwrap();
-        let (file, other) = (dir.path().join("unit"), dir.path().join("unit2"));
+        let file = dir.path().join("unit");
+        let other = dir.path().join("unit2");
         for path in [&file, &other] {
             Replacement::prepare(path, &b"half"[..], 0o600, None).unwrap().new.keep().unwrap();
         }

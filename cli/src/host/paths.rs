@@ -92,7 +92,8 @@ impl InstallPaths {
     /// unedited default. Fails if it looks written by hand: it has no entry for this node, or does
     /// not name the master key file that `init --address` and `join` use.
     pub(crate) fn installed(&self) -> Result<Option<Config>, ExitError> {
-        let (file, mut config) = (self.settings_file(), Config::default());
+        let file = self.settings_file();
+        let mut config = Config::default();
         if !file.exists() || fs::read_to_string(&file).is_ok_and(|text| text == PACKAGED) {
             return Ok(None);
         }
@@ -191,7 +192,8 @@ impl InstallPaths {
         settings: &SettingsFile,
         master: &MasterKey,
     ) -> anyhow::Result<()> {
-        let (key, text) = (self.key_file(), master.to_file_text());
+        let key = self.key_file();
+        let text = master.to_file_text();
         let is_there = credentials::load(&key).is_ok_and(|old| old.to_file_text() == text);
         if key.exists() && !is_there {
             // Somebody's backups may need it.
@@ -305,7 +307,8 @@ impl InstallPaths {
     /// program.
     pub(crate) fn start_command(&self) -> anyhow::Result<String> {
         let program = if self.is_system { program::service_path() } else { template::program() };
-        let (program, file) = (program?, self.settings_file());
+        let program = program?;
+        let file = self.settings_file();
         let is_open =
             |path: &Path| path.metadata().is_ok_and(|it| it.permissions().mode() & 1 == 1);
         let as_user = self.is_system
@@ -315,7 +318,8 @@ impl InstallPaths {
             "setpriv --reuid {USER} --regid {USER} --clear-groups --inh-caps +net_bind_service \
              --ambient-caps +net_bind_service "
         );
-        let (program, file) = (quoted(&program), quoted(&file.to_string_lossy()));
+        let program = quoted(&program);
+        let file = quoted(&file.to_string_lossy());
         Ok(format!(
             "{}{program} serve --config {file} --form-once",
             if as_user { &user } else { "" }

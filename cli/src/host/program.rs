@@ -44,7 +44,8 @@ pub(crate) fn prepare_copy(
     from: impl AsRef<Path>,
     to: impl AsRef<Path>,
 ) -> anyhow::Result<Option<Replacement>> {
-    let (from, to) = (from.as_ref(), to.as_ref());
+    let from = from.as_ref();
+    let to = to.as_ref();
     if is_same(from, to) && !to.is_symlink() {
         return Ok(None);
     }

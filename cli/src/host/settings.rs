@@ -80,7 +80,8 @@ impl SettingsFile {
         config: &Config,
         known: impl Fn(&str) -> Option<String>,
     ) -> Result<Self, ExitError> {
-        let (mut all, mut issuers) = (Self::default(), Vec::new());
+        let mut all = Self::default();
+        let mut issuers = Vec::new();
         for EffectiveSetting { key, value, .. } in config.changed() {
             match key.as_str() {
                 "cluster.nodes" => {}
@@ -108,7 +109,8 @@ impl SettingsFile {
     /// they name. The list of nodes, host-specific settings and the default backup settings are
     /// left out.
     pub(crate) fn shared(config: &Config) -> Result<Self, ExitError> {
-        let (mut all, backups) = (Self::of(config, |_| None)?, config.settings.backups());
+        let mut all = Self::of(config, |_| None)?;
+        let backups = config.settings.backups();
         let beside_key = config.settings.master_key_file().map(|it| it.with_file_name(BACKUP_DIR));
         let is_usual_dir = backups.dir == SYSTEM_BACKUPS || beside_key == Some(backups.dir.into());
         all.retain(|key| match key {
@@ -181,7 +183,8 @@ impl SettingsFile {
         config: &Config,
         dir: &Path,
     ) -> Result<Option<String>, ExitError> {
-        let (current, files) = (config.show(), Self::of(config, |_| None)?.files);
+        let current = config.show();
+        let files = Self::of(config, |_| None)?.files;
         let differs = |(key, value): &(&String, &String)| {
             let name = key.trim_end_matches("_file");
             if let Some(text) = self.files.get(name) {

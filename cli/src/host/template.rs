@@ -22,7 +22,8 @@ impl Template {
     /// `&` in `new` is a line of its own that stands for the old one. Fails if there is no such line,
     /// so that a change in `deploy/` cannot go unnoticed.
     pub(crate) fn replace(&mut self, start: &str, new: &str) -> anyhow::Result<&mut Self> {
-        let (mut text, mut is_found) = (String::new(), false);
+        let mut text = String::new();
+        let mut is_found = false;
         for line in self.0.lines() {
             let old = line.trim_start();
             if !old.starts_with(start) {

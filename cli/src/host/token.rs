@@ -36,7 +36,8 @@ impl Token {
         let secret = random_key()?;
         let public_key = hex::encode(InvitationKey::new(&secret).public());
         let invitation = client.get(op::create_invitation(&NewInvitation { public_key })).await?;
-        let (peers, key_version) = (invitation.peers.clone(), invitation.key_version);
+        let peers = invitation.peers.clone();
+        let key_version = invitation.key_version;
         let member = master.peer_keys().member_key(key_version).ok_or_else(|| {
             ExitError::config(format!("the master key file lacks version {key_version}"))
         })?;
@@ -64,7 +65,8 @@ impl Token {
 
 impl fmt::Display for Token {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (MemberKey { version, public }, peers) = (self.member, self.peers.join(","));
+        let MemberKey { version, public } = self.member;
+        let peers = self.peers.join(",");
         let mut bytes =
             [&self.secret[..], &public, &version.to_be_bytes(), peers.as_bytes()].concat();
         bytes.extend(Sha256::digest(&bytes).into_iter().take(CHECKSUM_BYTES));

@@ -17,7 +17,8 @@ pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
 /// Renders the systemd unit that runs `program` with this settings file. Besides its data, the
 /// service may write to the `writable` directories. It may also bind ports below 1024.
 pub(crate) fn text(program: &str, settings: &Path, writable: &[PathBuf]) -> anyhow::Result<String> {
-    let (program, settings) = (quoted(program), settings.display());
+    let program = quoted(program);
+    let settings = settings.display();
     let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
     let mut paths = vec!["&".to_owned()];
     paths.extend(writable.iter().map(|it| format!("BindPaths={}", quoted(&it.to_string_lossy()))));
@@ -97,7 +98,8 @@ pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     // Clears an earlier failure, which would be mistaken for a failure of this start. The command fails
     // harmlessly if there was none.
     drop(run("systemctl", &["reset-failed", &unit]));
-    let (before, since) = (property(name, "InvocationID"), Instant::now());
+    let before = property(name, "InvocationID");
+    let since = Instant::now();
     run("systemctl", &["restart", "--no-block", &unit])?;
     while property(name, "InvocationID")
         .is_none_or(|id| id.is_empty() || Some(&id) == before.as_ref())

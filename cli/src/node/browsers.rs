@@ -37,7 +37,8 @@ impl Browsers {
     /// it is shut down.
     pub(super) fn start(self) -> Server {
         Server::spawn(|shutdown| async move {
-            let (mut open, mut draining) = (None, JoinSet::new());
+            let mut open = None;
+            let mut draining = JoinSet::new();
             tokio::select! {
                 () = shutdown => {}
                 () = self.follow(&mut open, &mut draining) => {}
@@ -57,7 +58,8 @@ impl Browsers {
     ///
     /// `open` holds the running server, and `draining` those that are shutting down.
     async fn follow(&self, open: &mut Option<Server>, draining: &mut JoinSet<()>) {
-        let (mut sold_at, mut was_fine_at) = (Instant::now(), Instant::now());
+        let mut sold_at = Instant::now();
+        let mut was_fine_at = Instant::now();
         let mut listen_error = None;
         loop {
             let mut pause = PERIOD;
@@ -108,7 +110,8 @@ impl Browsers {
 
     /// Explains why the HTTPS port is closed: `listen_error`, or else a missing certificate.
     fn describe_fault(&self, listen_error: Option<&str>) -> String {
-        let (port, name) = (self.address.port(), self.options.site.address().unwrap_or_default());
+        let port = self.address.port();
+        let name = self.options.site.address().unwrap_or_default();
         listen_error.map_or_else(
             || {
                 format!(
@@ -123,7 +126,8 @@ impl Browsers {
     fn open(&self) -> anyhow::Result<Server> {
         let listener = listen(SETTING, self.address)?;
         tracing::info!(address = %self.address, "serving browsers");
-        let (gate, options) = (self.gate.clone(), self.options.clone());
+        let gate = self.gate.clone();
+        let options = self.options.clone();
         Ok(Server::spawn(|shutdown| firstcome_api::serve_https(listener, gate, options, shutdown)))
     }
 }

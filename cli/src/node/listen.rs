@@ -40,9 +40,11 @@ impl Addresses {
     ) -> Result<Self, ExitError> {
         let wanted =
             configured_addresses(settings, settings.own_entry().is_some() && has_shared_key);
-        let (since, mut logged) = (Instant::now(), String::new());
+        let since = Instant::now();
+        let mut logged = String::new();
         loop {
-            let (mut found, mut missing) = ([None; 5], Vec::new());
+            let mut found = [None; 5];
+            let mut missing = Vec::new();
             for ((key, address), found) in wanted.into_iter().zip(&mut found) {
                 let Some(address) = address else { continue };
                 match find(key, address).await {

@@ -131,11 +131,13 @@ async fn serve(
     // A new host could not be given certificate files.
     let offered_key =
         shared_key.clone().filter(|_| addresses.peer.is_some() && services.certificates.is_empty());
-    let (admits_hosts, started) = (offered_key.is_some(), Arc::new(OnceLock::new()));
+    let admits_hosts = offered_key.is_some();
+    let started = Arc::new(OnceLock::new());
     let mut workers = services.start_early();
     if let Some(master) = offered_key {
         let shared = SettingsFile::for_joining_hosts(config.clone(), Arc::clone(&services.site));
-        let (ports, node) = (browser_ports(settings), Arc::clone(&started));
+        let ports = browser_ports(settings);
+        let node = Arc::clone(&started);
         let server = JoinServer { master, ports, settings: shared, node };
         peer_keys = peer_keys.with_join_calls(server.start(&mut workers));
     }
@@ -234,7 +236,8 @@ fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
     if now_ms + CLOCK_SLACK_MS >= built_ms || !DataDir::is_vacant(data_dir)? {
         return Ok(());
     }
-    let (now, built) = (rfc3339::format(now_ms), rfc3339::format(built_ms));
+    let now = rfc3339::format(now_ms);
+    let built = rfc3339::format(built_ms);
     let message = format!(
         "the clock of this machine says {now}, but this program was built after {built}: set the \
          clock, and start again"

@@ -56,7 +56,8 @@ pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
 /// Returns whether a marker file permits the node to form a cluster. If the node has neither that
 /// file nor data, logs a warning with advice.
 pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
-    let (permit, is_granted) = (path(data_dir), exists(data_dir));
+    let permit = path(data_dir);
+    let is_granted = exists(data_dir);
     if !is_granted && DataDir::is_vacant(data_dir)? {
         tracing::warn!(
             "this node has no data, and forms no cluster without the file {}. If it has lost its data, \

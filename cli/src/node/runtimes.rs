@@ -34,7 +34,8 @@ impl Runtimes {
             tracing::debug!(%error, "transparent huge pages stay on");
         }
         let idle_threads = Arc::<IdleThreads>::default();
-        let (parking, unparking) = (Arc::clone(&idle_threads), Arc::clone(&idle_threads));
+        let parking = Arc::clone(&idle_threads);
+        let unparking = Arc::clone(&idle_threads);
         let mut api = Builder::new_multi_thread();
         api.on_thread_park(move || parking.park()).on_thread_unpark(move || unparking.unpark());
         Ok(Self {

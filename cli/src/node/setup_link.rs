@@ -70,7 +70,8 @@ impl Link {
 
     fn text(&self, node: &str, token: &str) -> Option<String> {
         let mut urls = self.bases.iter().map(|base| format!("{base}/setup?token={token}"));
-        let (url, direct) = (urls.next()?, urls.next());
+        let url = urls.next()?;
+        let direct = urls.next();
         let ts = rfc3339::format(rfc3339::now_ms());
         Some(if self.as_json {
             let line = json!({

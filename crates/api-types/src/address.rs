@@ -132,7 +132,8 @@ impl DeliveryAddress {
     pub fn lines(&self, country_name: Option<&str>) -> Vec<String> {
         let country = self.country.as_deref().and_then(|code| code.parse().ok());
         let lines = country.map_or(USUAL_LAYOUT, Country::layout).split('|').map(|layout| {
-            let (mut line, mut separator) = (String::new(), String::new());
+            let mut line = String::new();
+            let mut separator = String::new();
             for symbol in layout.chars() {
                 let field = match symbol {
                     'N' => Some(self.recipient.as_str()),

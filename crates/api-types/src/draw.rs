@@ -162,7 +162,8 @@ impl EntryDrawBody {
     /// Builds a draw entry's receipt from its index and salt (`lot`), its leaf hash and the
     /// cluster's signature. The place and the Merkle path are left unset.
     pub fn of(lot: Lot, leaf: [u8; 32], signature: &[u8]) -> Self {
-        let (leaf, salt) = (hex::encode(leaf), hex::encode(lot.salt));
+        let leaf = hex::encode(leaf);
+        let salt = hex::encode(lot.salt);
         Self {
             index: lot.index,
             leaf,

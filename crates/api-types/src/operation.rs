@@ -259,7 +259,8 @@ impl Call {
 
     /// Builds the URL path and query string, percent-encoding the ids and query values.
     pub fn target(&self) -> String {
-        let (mut target, mut ids) = (String::new(), self.ids.iter());
+        let mut target = String::new();
+        let mut ids = self.ids.iter();
         for segment in self.operation.path.split('/').skip(1) {
             target.push('/');
             match segment.starts_with('{').then(|| ids.next()).flatten() {

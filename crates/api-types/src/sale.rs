@@ -144,7 +144,8 @@ impl SaleContext<'_> {
         let product = view
             .get::<Product>(sale.product)
             .filter(|it| staff || !(it.extra.is_draft || sale.extra.is_draft))?;
-        let (pool, discontinued) = (&*view.get(PoolId::Sale(sale.id))?, product.discontinued);
+        let pool = &*view.get(PoolId::Sale(sale.id))?;
+        let discontinued = product.discontinued;
         let variants = &variant::all_of(view, sale);
         Some(show(&SaleContext { sale, pool, variants, discontinued, now, staff }))
     }
@@ -211,7 +212,8 @@ impl SaleVariantBody {
     /// for a sale without variants.
     pub fn all_of(parent: &SaleContext<'_>) -> Vec<Self> {
         let show = |variant: &Variant| {
-            let (pool, discontinued) = (&variant.pool, variant.discontinued);
+            let pool = &variant.pool;
+            let discontinued = variant.discontinued;
             let context = SaleContext { pool, discontinued, variants: &[], ..*parent };
             Self {
                 sale_id: pool_text(pool.id),
@@ -242,7 +244,8 @@ impl SaleBody {
 
     /// Builds the API representation of a sale.
     pub fn of(context: &SaleContext<'_>) -> Self {
-        let (sale, admission) = (context.sale, &context.sale.extra.admission);
+        let sale = context.sale;
+        let admission = &context.sale.extra.admission;
         Self {
             object: "sale".into(),
             id: sale.id.to_string(),

@@ -48,7 +48,8 @@ const CARRIERS: [(&[&str], &str); 12] = [
 /// alphanumeric once spaces and hyphens are removed. The whole carrier name must match, ignoring
 /// case, spaces and punctuation, since a similar name may be another company's.
 pub fn url(carrier: Option<&str>, number: &str) -> Option<String> {
-    let (carrier, number) = (carrier?.to_lowercase(), number.replace([' ', '-'], ""));
+    let carrier = carrier?.to_lowercase();
+    let number = number.replace([' ', '-'], "");
     let name: String = carrier.chars().filter(|c| c.is_alphanumeric()).collect();
     let (_, start) = CARRIERS.into_iter().find(|(names, _)| names.contains(&name.as_str()))?;
     number.bytes().all(|it| it.is_ascii_alphanumeric()).then(|| format!("{start}{number}"))

@@ -214,7 +214,8 @@ impl StaffEntryBody {
             ticket,
             ..
         } = WaitlistEntryBody::of(entry, None);
-        let (sale_id, customer_id) = (words::pool_text(entry.pool), entry.customer.to_string());
+        let sale_id = words::pool_text(entry.pool);
+        let customer_id = entry.customer.to_string();
         Self {
             object,
             id,

@@ -30,7 +30,8 @@ pub trait Client: Sync {
         &self,
         request: Request<T>,
     ) -> impl Future<Output = Result<T, Self::Error>> + Send {
-        let (is_write, response) = (request.call.is_write(), self.exchange(request.call));
+        let is_write = request.call.is_write();
+        let response = self.exchange(request.call);
         async move { decode(response.await?.body()).map_err(|why| Self::unreadable(is_write, why)) }
     }
 
@@ -40,7 +41,8 @@ pub trait Client: Sync {
         &self,
         request: Request<T>,
     ) -> impl Future<Output = Result<(T, String), Self::Error>> + Send {
-        let (is_write, response) = (request.call.is_write(), self.exchange(request.call));
+        let is_write = request.call.is_write();
+        let response = self.exchange(request.call);
         async move {
             let response = response.await?;
             let body = decode(response.body()).map_err(|why| Self::unreadable(is_write, why))?;

@@ -52,7 +52,8 @@ impl<'a> File<'a> {
                 let line = line_of(text, at);
                 let path = path.display();
                 let cause = syntax::cause(text, at).map(|cause| format!("; {cause}"));
-                let (what, cause) = (error.message(), cause.unwrap_or_default());
+                let what = error.message();
+                let cause = cause.unwrap_or_default();
                 return Err(ExitError::config(format!("{path}:{line}: {what}{cause}")));
             }
         };
@@ -68,7 +69,8 @@ impl<'a> File<'a> {
         for (key, value) in entries {
             let name = key.get_ref();
             let path = if above.is_empty() { name.to_string() } else { format!("{above}.{name}") };
-            let (path, at) = (keys::in_lower_case(&path), key.span().start);
+            let path = keys::in_lower_case(&path);
+            let at = key.span().start;
             match (path.as_str(), value.get_ref()) {
                 ("cluster.nodes", DeValue::Array(nodes)) => {
                     let origin = Origin::File(self.path.to_owned(), line_of(self.text, at));

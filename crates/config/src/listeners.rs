@@ -50,7 +50,8 @@ fn for_proxies(settings: &Settings) -> Option<&'static str> {
 /// HTTP port has an `https` shop URL to redirect to. Returns the key of the first offending setting
 /// and the reason, or `None` if there is none.
 fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
-    let (https, http) = (settings.https_listen().is_some(), settings.http_listen().is_some());
+    let https = settings.https_listen().is_some();
+    let http = settings.http_listen().is_some();
     let has_acme = !settings.acme().name.is_empty();
     if has_acme && !(https && http) {
         Some(("tls.acme.name", "it needs node.listen.https and node.listen.http"))

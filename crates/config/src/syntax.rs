@@ -43,9 +43,12 @@ pub(super) fn is_escaped_path(value: &str) -> bool {
 /// a backslash. The text of an unclosed string is kept, because its closing quote may be a curly
 /// one.
 fn outside_strings(line: &str) -> (String, bool) {
-    let (mut bare, mut has_backslash, mut rest) = (String::new(), false, line);
+    let mut bare = String::new();
+    let mut has_backslash = false;
+    let mut rest = line;
     while let Some(at) = rest.find(['"', '\'', '#']) {
-        let (mark, after) = (&rest[at..=at], &rest[at + 1..]);
+        let mark = &rest[at..=at];
+        let after = &rest[at + 1..];
         bare.push_str(&rest[..at]);
         if mark == "#" {
             return (bare, has_backslash);

@@ -25,12 +25,14 @@ pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
     let event_of =
         |it: &Pool| Event::StockChanged { pool: it.id, balances: it.balances, waiting: it.waiting };
     for (before, now) in draft.written::<Pool>() {
-        let (pool, balances) = (now.id, now.balances);
+        let pool = now.id;
+        let balances = now.balances;
         if wholes.iter().all(|whole| whole.id != pool) {
             events.push(event_of(now));
         }
         if let (PoolId::Sale(sale), Some(before)) = (pool, before) {
-            let (had, has) = (before.balances.available, balances.available);
+            let had = before.balances.available;
+            let has = balances.available;
             if (had == 0) != (has == 0) {
                 emptied_or_filled.push((sale, has));
             }

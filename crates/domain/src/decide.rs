@@ -371,7 +371,8 @@ fn level_of(action: &Action) -> Level {
 /// Returns the newest outcome stored for the idempotency key that `scope` identifies, expired or
 /// not, and when it was decided.
 pub fn find_receipt(view: &dyn RowSource, scope: ReceiptScope) -> Option<(Receipt, Stamp)> {
-    let (first, last) = (Revision::new(0), Revision::new(u64::MAX));
+    let first = Revision::new(0);
+    let last = Revision::new(u64::MAX);
     let head = scope.head();
     let found = view.scan::<ReceiptsByScope>((head, first), (head, last), RECEIPTS_MAX);
     found.into_iter().rev().find_map(|(_, revision)| {

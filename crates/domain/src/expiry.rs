@@ -45,7 +45,8 @@ pub fn is_due(view: &dyn RowSource, now: Millis) -> bool {
 /// Deletes at most `room` expired rows, such as sessions, API keys and e-mail codes. Returns how
 /// many it deleted.
 pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> usize {
-    let (now, mut left) = (draft.now(), room);
+    let now = draft.now();
+    let mut left = room;
     for (_, id) in sessions(draft.base(), now, left) {
         draft.delete::<Session>(id);
         left = left.saturating_sub(1);
@@ -116,7 +117,8 @@ fn effects(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, Effe
 
 fn entries(view: &dyn RowSource, now: Millis, limit: usize) -> Vec<(Millis, WaitlistEntryId)> {
     let last = Millis::new(now.get().saturating_sub(ENDED_ENTRY_LIFE_MS));
-    let (first, last) = ((FIRST, WaitlistEntryId::new(0)), (last, WaitlistEntryId::new(u128::MAX)));
+    let first = (FIRST, WaitlistEntryId::new(0));
+    let last = (last, WaitlistEntryId::new(u128::MAX));
     view.scan::<WaitlistEnded>(first, last, limit)
 }
 

@@ -298,7 +298,8 @@ impl Check {
     }
 
     fn order(&mut self, order: &Order) {
-        let (id, status) = (order.id, order.status);
+        let id = order.id;
+        let status = order.status;
         let unpaid = status == Status::PaymentPending;
         let lacks_movements = Some(order.ticket.revision) <= self.archived_until;
         let taken_back = order.extra.exchanged.iter();

@@ -78,7 +78,8 @@ impl Slots {
         read: impl FnOnce() -> Option<AnyRow>,
     ) -> &mut Slot {
         let at = self.find(table, &key).unwrap_or_else(|place| {
-            let (at, before) = (self.rows.len(), read());
+            let at = self.rows.len();
+            let before = read();
             self.tables |= bit(table);
             self.sorted.insert(place, (table, at));
             self.rows.push(Slot { key, now: before.clone(), before, written: false });
@@ -105,7 +106,8 @@ impl Slots {
     pub(crate) fn append_to(mut self, changes: &mut Vec<Change>) {
         changes.extend(self.sorted.into_iter().filter_map(|(table, at)| {
             let slot = self.rows.get_mut(at).filter(|slot| slot.written)?;
-            let (before, after) = (slot.before.take(), slot.now.take());
+            let before = slot.before.take();
+            let after = slot.now.take();
             (before.is_some() || after.is_some()).then_some(Change {
                 table,
                 key: slot.key,

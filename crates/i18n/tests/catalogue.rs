@@ -77,7 +77,8 @@ fn every_language_has_every_text() {
 
 #[test]
 fn code_and_catalogue_name_the_same_texts() {
-    let (english, code) = (messages(Locale::ENGLISH), code());
+    let english = messages(Locale::ENGLISH);
+    let code = code();
     let calls = code.split("text!(").skip(1).filter_map(|call| call.split('"').nth(1));
     let missing: Vec<_> = calls.filter(|id| !english.contains_key(*id)).collect();
     assert!(missing.is_empty(), "English lacks {missing:?}");

@@ -59,7 +59,8 @@ fn times_are_local_and_name_their_zone() {
     ] {
         assert_eq!(EN.date_time(ms(at), &Zone::named(Some(zone))), expected);
     }
-    let (seoul, at) = (Zone::named(Some("Asia/Seoul")), ms("2026-10-23T15:00:07Z"));
+    let seoul = Zone::named(Some("Asia/Seoul"));
+    let at = ms("2026-10-23T15:00:07Z");
     assert_eq!(korean().date_time(at, &seoul), "2026년 10월 24일 (토) 오전 12:00 KST");
     assert_eq!(korean().exact_date_time(at, &berlin()), "2026년 10월 23일 (금) 오후 5:00:07 CEST");
     assert_eq!(EN.date(at, &seoul), "Oct 24, 2026");
@@ -98,17 +99,20 @@ fn a_typed_time_is_read_in_the_zone() {
 
 #[test]
 fn a_time_that_daylight_saving_skips_or_repeats_has_two_readings() {
-    let (earlier, later) = (ms("2026-03-29T01:30+01:00"), ms("2026-03-29T03:30+02:00"));
+    let earlier = ms("2026-03-29T01:30+01:00");
+    let later = ms("2026-03-29T03:30+02:00");
     let skipped = berlin().parse_local("2026-03-29T02:30");
     assert_eq!(skipped, Err(LocalTimeError::Skipped { earlier, later }));
 
-    let (earlier, later) = (ms("2026-10-25T02:30+02:00"), ms("2026-10-25T02:30+01:00"));
+    let earlier = ms("2026-10-25T02:30+02:00");
+    let later = ms("2026-10-25T02:30+01:00");
     let repeated = berlin().parse_local("2026-10-25T02:30");
     assert_eq!(repeated, Err(LocalTimeError::Repeated { earlier, later }));
     assert_eq!([earlier, later].map(|at| berlin().abbreviation(at)), ["CEST", "CET"]);
 
     // Lord Howe Island moves its clocks by half an hour.
-    let (earlier, later) = (ms("2026-04-05T01:45+11:00"), ms("2026-04-05T01:45+10:30"));
+    let earlier = ms("2026-04-05T01:45+11:00");
+    let later = ms("2026-04-05T01:45+10:30");
     let repeated = Zone::named(Some("Australia/Lord_Howe")).parse_local("2026-04-05T01:45");
     assert_eq!(repeated, Err(LocalTimeError::Repeated { earlier, later }));
 }

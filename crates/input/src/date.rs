@@ -61,7 +61,9 @@ pub fn read(text: &str) -> Result<Date, DateError> {
             (value(year)?, value(month)?, value(day)?)
         }
         (&[first, second, year], None) if year.len() == 4 => {
-            let (first, second, year) = (value(first)?, value(second)?, value(year)?);
+            let first = value(first)?;
+            let second = value(second)?;
+            let year = value(year)?;
             if second > 12 {
                 (year, first, second)
             // No country that separates with dots writes the month first.
@@ -127,7 +129,8 @@ fn parts(text: &str) -> Result<(Vec<&str>, Option<u16>), DateError> {
 
 fn day_of(year: u16, month: u16, day: u16) -> Option<Date> {
     let leap_days_until = |year: i64| year / 4 - year / 100 + year / 400;
-    let (year, day) = (i64::from(year), i64::from(day));
+    let year = i64::from(year);
+    let day = i64::from(day);
     let february = 28 + leap_days_until(year) - leap_days_until(year - 1);
     let lengths = [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
     let (length, earlier) = lengths.get(..usize::from(month))?.split_last()?;

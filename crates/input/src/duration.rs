@@ -49,7 +49,9 @@ pub fn read(text: &str) -> Result<Duration, DurationError> {
     if text == "0" {
         return Ok(Duration::ZERO);
     }
-    let (mut rest, mut total, mut above) = (text.as_str(), 0_u64, u64::MAX);
+    let mut rest = text.as_str();
+    let mut total = 0_u64;
+    let mut above = u64::MAX;
     loop {
         let (number, after) = split(rest, |c| c.is_ascii_digit() || matches!(c, '.' | ','));
         let (name, after) = split(after.trim_start(), char::is_alphabetic);

@@ -154,7 +154,9 @@ impl Numeral {
             let value = numeral.scaled(zeros)?.filter(|it| *it < below);
             value.filter(|_| numeral.doubt().is_none()).ok_or(NumberError::Invalid)
         };
-        let (mut rest, mut total, mut below) = (body, 0_u64, u64::MAX);
+        let mut rest = body;
+        let mut total = 0_u64;
+        let mut below = u64::MAX;
         for (unit, zeros) in UNITS {
             let Some((count, tail)) = rest.split_once(unit) else { continue };
             if count.contains('.') && !tail.is_empty() {

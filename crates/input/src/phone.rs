@@ -65,7 +65,8 @@ fn number(text: &str) -> Result<String, PhoneError> {
     // The zero of `+44 (0)20` is not dialled from abroad.
     let is_international = text.trim_start_matches('(').starts_with('+') || text.starts_with("00");
     let text = if is_international { text.replacen("(0)", " ", 1) } else { text.to_owned() };
-    let (mut digits, mut has_plus) = (0_usize, false);
+    let mut digits = 0_usize;
+    let mut has_plus = false;
     for c in text.chars() {
         match c {
             '0'..='9' => digits += 1,

@@ -135,7 +135,8 @@ impl Nodes {
         request: &[u8],
         mut retried: impl FnMut(&str),
     ) -> Response {
-        let (mut pause, mut reasons) = (self.policy.first_pause, Vec::new());
+        let mut pause = self.policy.first_pause;
+        let mut reasons = Vec::new();
         loop {
             let sent_at = Instant::now();
             let read = |reply: &connection::Response<'_>| Response {

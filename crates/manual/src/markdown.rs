@@ -17,7 +17,9 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
             // A picture links to itself, so that it can be enlarged on a phone.
             Event::Start(Tag::Image { dest_url, link_type, title, id }) => {
                 *dest_url = url_of(page, dest_url);
-                let (dest_url, title, id) = (dest_url.clone(), title.clone(), id.clone());
+                let dest_url = dest_url.clone();
+                let title = title.clone();
+                let id = id.clone();
                 events.push(Event::Start(Tag::Link { link_type: *link_type, dest_url, title, id }));
             }
             Event::End(TagEnd::Image) => {
@@ -38,7 +40,8 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
 
 /// Returns the anchor of each heading, in order. A repeated anchor gets a number, as in `limits-1`.
 pub fn anchors(markdown: &str) -> Vec<String> {
-    let (mut anchors, mut heading) = (Vec::new(), String::new());
+    let mut anchors = Vec::new();
+    let mut heading = String::new();
     for event in parse(markdown) {
         match event {
             Event::Start(Tag::Heading { .. }) => heading.clear(),
@@ -46,7 +49,8 @@ pub fn anchors(markdown: &str) -> Vec<String> {
             Event::End(TagEnd::Heading(_)) => {
                 let mut slug = heading.to_lowercase().replace(' ', "-");
                 slug.retain(|c| c.is_alphanumeric() || c == '-' || c == '_');
-                let (mut anchor, mut number) = (slug.clone(), 0);
+                let mut anchor = slug.clone();
+                let mut number = 0;
                 while anchors.contains(&anchor) {
                     number += 1;
                     anchor = format!("{slug}-{number}");

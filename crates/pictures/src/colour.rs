@@ -36,7 +36,8 @@ pub(crate) fn to_srgb(
         _ if format == ImageFormat::Png => gamma_curve(file).map(srgb_with_curve),
         _ => None,
     };
-    let (srgb, options) = (ColorProfile::new_srgb(), TransformOptions::default());
+    let srgb = ColorProfile::new_srgb();
+    let options = TransformOptions::default();
     let transform = profile.map(|it| it.create_transform_8bit(layout, &srgb, layout, options));
     transform.transpose().map_err(|_| Error::Colours)
 }

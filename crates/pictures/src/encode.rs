@@ -46,7 +46,9 @@ pub(crate) fn best_within(
 
 fn jpeg(pixels: &DynamicImage, quality: u8) -> Result<Vec<u8>, Error> {
     let side = |pixels| u16::try_from(pixels).map_err(Error::library);
-    let (width, height, mut file) = (side(pixels.width())?, side(pixels.height())?, Vec::new());
+    let width = side(pixels.width())?;
+    let height = side(pixels.height())?;
+    let mut file = Vec::new();
     let mut encoder = jpeg_encoder::Encoder::new(&mut file, quality);
     encoder.set_sampling_factor(SamplingFactor::R_4_2_0);
     encoder.set_optimized_huffman_tables(true);

@@ -93,7 +93,8 @@ impl Error {
 /// picture, for colours that cannot be converted to sRGB, or if an image library panics.
 pub fn make_sizes(file: &[u8]) -> Result<Vec<ResizedFile>, Error> {
     catching_panics(|| {
-        let (source, mut sizes) = (Source::decode(file, &TARGETS[0])?, Vec::new());
+        let source = Source::decode(file, &TARGETS[0])?;
+        let mut sizes = Vec::new();
         let mut larger_bytes = if source.is_original_usable { file.len() } else { usize::MAX };
         for target in &TARGETS {
             if larger_bytes <= target.bytes {

@@ -34,7 +34,8 @@ pub(crate) fn open(file: &[u8], format: ImageFormat) -> Result<impl ImageDecoder
         other => Error::library(other),
     })?;
     let (width, height) = decoder.dimensions();
-    let (pixels, colour) = (u64::from(width) * u64::from(height), decoder.color_type());
+    let pixels = u64::from(width) * u64::from(height);
+    let colour = decoder.color_type();
     let working_bytes = match format {
         ImageFormat::Jpeg => pixels * jpeg_coefficient_bits(file).unwrap_or(0) / 8,
         // The decoder has planes of its own, and an alpha plane is a lossless picture inside the file.
@@ -54,7 +55,9 @@ pub(crate) fn open(file: &[u8], format: ImageFormat) -> Result<impl ImageDecoder
 fn jpeg_coefficient_bits(file: &[u8]) -> Option<u64> {
     const PROGRESSIVE_FRAME: u8 = 0xc2;
     const START_OF_SCAN: u8 = 0xda;
-    let (mut rest, mut blocks, mut is_progressive) = (file.get(2..)?, Vec::new(), false);
+    let mut rest = file.get(2..)?;
+    let mut blocks = Vec::new();
+    let mut is_progressive = false;
     loop {
         // Like the decoder, skip fill bytes and anything else between two segments.
         let start = rest.windows(2).position(|it| it[0] == 0xff && !matches!(it[1], 0 | 0xff))?;

@@ -99,7 +99,8 @@ fn reduce(picture: DynamicImage, size: (u32, u32)) -> DynamicImage {
     if !picture.has_alpha() {
         return scale(&picture, size).into_rgb8().into();
     }
-    let (mut rgba, mut is_opaque) = (picture.into_rgba8(), true);
+    let mut rgba = picture.into_rgba8();
+    let mut is_opaque = true;
     for pixel in rgba.pixels_mut().filter(|it| it[3] < u8::MAX) {
         is_opaque &= pixel[3] >= OPAQUE_FROM;
         let alpha = u16::from(pixel[3]);

@@ -41,7 +41,8 @@ fn jpeg(picture: &DynamicImage, prepare: impl FnOnce(&mut JpegEncoder<&mut Vec<u
 fn colour_at(made: &ResizedFile, x: u32, y: u32) -> [u32; 4] {
     let pixels = image::load_from_memory(&made.file).unwrap().into_rgba8();
     assert_eq!(pixels.dimensions(), (made.width, made.height));
-    let (x, y) = (made.width * x / 100, made.height * y / 100);
+    let x = made.width * x / 100;
+    let y = made.height * y / 100;
     let sum = |channel| (0..64).map(|n| u32::from(pixels[(x + n % 8, y + n / 8)][channel])).sum();
     [0, 1, 2, 3].map(|channel| -> u32 { sum(channel) }).map(|sum| sum / 64)
 }
@@ -114,7 +115,8 @@ fn a_turned_webp_gets_a_large_size_however_small_it_is() {
 #[test]
 fn the_tone_curve_of_a_grey_profile_or_of_a_png_is_applied() {
     let dark = halves(600, 400, [50, 50, 50, 255], BLUE).into_luma8();
-    let (mut with_gamma, mut with_profile) = (Vec::new(), Vec::new());
+    let mut with_gamma = Vec::new();
+    let mut with_profile = Vec::new();
     let mut encoder = png::Encoder::new(&mut with_gamma, 600, 400);
     encoder.set_source_gamma(png::ScaledFloat::new(1.0));
     encoder.write_header().unwrap().write_image_data(&dark).unwrap();
@@ -149,7 +151,8 @@ fn a_photo_that_is_almost_opaque_becomes_a_jpeg() {
 #[test]
 fn transparency_is_kept_and_hidden_colours_do_not_show() {
     let picture = halves(600, 400, RED, [0, 255, 0, 0]);
-    let (mut png, mut webp) = (Vec::new(), Vec::new());
+    let mut png = Vec::new();
+    let mut webp = Vec::new();
     picture.write_with_encoder(PngEncoder::new(&mut png)).unwrap();
     picture.write_with_encoder(WebPEncoder::new_lossless(&mut webp)).unwrap();
     for file in [png, webp] {
@@ -235,7 +238,8 @@ fn a_png_is_refused_by_its_header_if_it_is_too_long_or_too_deep() {
         encoder.write_header().unwrap().write_chunk(png::chunk::IDAT, &[0x78, 0x9c]).unwrap();
         check_size(&file).err().map(|it| it.to_string())
     };
-    let (eight, sixteen) = (png::BitDepth::Eight, png::BitDepth::Sixteen);
+    let eight = png::BitDepth::Eight;
+    let sixteen = png::BitDepth::Sixteen;
     assert!(refusal(30_000_000, 1, eight).unwrap().contains("65535 pixels on a side"));
     assert!(refusal(1, 30_000_000, eight).is_some());
     assert!(refusal(8000, 6000, sixteen).unwrap().contains("448 MiB"));
@@ -246,7 +250,8 @@ fn a_png_is_refused_by_its_header_if_it_is_too_long_or_too_deep() {
 /// Regression test: a picture above 32 megapixels was its own thumbnail.
 #[test]
 fn a_photo_of_48_megapixels_gets_its_sizes() {
-    let (mut file, grey) = (Vec::new(), vec![90; 8000 * 6000]);
+    let mut file = Vec::new();
+    let grey = vec![90; 8000 * 6000];
     jpeg_encoder::Encoder::new(&mut file, 80)
         .encode(&grey, 8000, 6000, jpeg_encoder::ColorType::Luma)
         .unwrap();

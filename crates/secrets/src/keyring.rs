@@ -242,7 +242,8 @@ impl KeyLoader {
     /// `told` holds the keyring's stamp at the last report, so that a refused report is not
     /// repeated until the keyring changes.
     async fn report(&self, told: &mut Option<RowStamp>) {
-        let (node, versions) = (self.node.id(), self.versions());
+        let node = self.node.id();
+        let versions = self.versions();
         let Ok(Some(row)) = self.node.read(|rows| rows.get::<keyring::Keyring>(())) else { return };
         let has = |number| versions.iter().any(|version| version.number == number);
         let is_known = versions.iter().all(|version| row.version(version.number).is_some())

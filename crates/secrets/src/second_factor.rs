@@ -57,7 +57,8 @@ impl AppSecret {
     pub fn uri(&self, issuer: &str, account: &str) -> String {
         // Apps split the label at a colon, also at an encoded one.
         let issuer: String = issuer.replace(':', " ").chars().take(ISSUER_CHARS_MAX).collect();
-        let (issuer, account) = (percent_encode(issuer.trim()), percent_encode(account));
+        let issuer = percent_encode(issuer.trim());
+        let account = percent_encode(account);
         format!("otpauth://totp/{issuer}:{account}?secret={}&issuer={issuer}", self.base32())
     }
 
@@ -172,7 +173,8 @@ mod tests {
         let key = data_key(1);
         let factor = factor(&key, Vec::new());
         let at = |typed, seconds| check(&key, &factor, typed, seconds).unwrap();
-        let (step, start) = (41_152_263, 1_234_567_890);
+        let step = 41_152_263;
+        let start = 1_234_567_890;
         let right = CheckedCode::App { secret: Revision::default(), step };
         for seconds in [start - 30, start, start + 59] {
             assert_eq!(at("\u{200e}005 \u{ff19}24\n", seconds), right, "at {seconds}");
@@ -187,7 +189,8 @@ mod tests {
 
     #[test]
     fn recovery_codes_differ_and_belong_to_one_user() {
-        let (key, other) = (data_key(1), data_key(2));
+        let key = data_key(1);
+        let other = data_key(2);
         let RecoveryCodes { texts, macs } = RecoveryCodes::draw(&key).unwrap();
         assert_eq!(texts.iter().collect::<BTreeSet<_>>().len(), RECOVERY_CODES);
         let factor = factor(&key, macs.clone());

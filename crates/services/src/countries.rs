@@ -60,7 +60,8 @@ fn next_batch(rows: &ReadView, keys: &Keys) -> CountriesFill {
         let row = rows.get::<Address>(key)?;
         Some((key, row.row.version, country(row.customer, &row.body)?))
     });
-    let (first, last) = (WaitlistEntryId::new(0), WaitlistEntryId::new(u128::MAX));
+    let first = WaitlistEntryId::new(0);
+    let last = WaitlistEntryId::new(u128::MAX);
     let entries = rows.scan::<WaitingWithoutCountry>(first, last, most);
     let entries = entries.into_iter().filter_map(|id| {
         let row = rows.get::<WaitlistEntry>(id)?;

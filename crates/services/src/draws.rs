@@ -117,7 +117,8 @@ impl DrawWorker {
         while !self.gate.pass(&self.node, self.node.applied().revision).await {
             sleep(PERIOD).await;
         }
-        let (sale, mut pause) = (draw.sale, RETRY_MIN);
+        let sale = draw.sale;
+        let mut pause = RETRY_MIN;
         loop {
             let action = Action::DrawThrow(DrawThrow { sale, round, proof: proof.clone() });
             match self.node.propose(Command::by_node(action)).await.map(|reply| reply.outcome) {

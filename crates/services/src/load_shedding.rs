@@ -235,15 +235,18 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_winner_passes_purchases_which_keep_their_order_and_pass_watchers() {
-        let (shedder, served) =
-            (Arc::new(LoadShedder::default()), Arc::new(Mutex::new(Vec::new())));
+        let shedder = Arc::new(LoadShedder::default());
+        let served = Arc::new(Mutex::new(Vec::new()));
         (0..500).for_each(|_| shedder.count());
         shedder.note_top_priority();
         shedder.measured(BEHIND);
-        let (watchers, purchases, winner) = (0..100, 100..200, 200);
+        let watchers = 0..100;
+        let purchases = 100..200;
+        let winner = 200;
         let mut tasks = tokio::task::JoinSet::new();
         for number in 0..=winner {
-            let (shedder, served) = (Arc::clone(&shedder), Arc::clone(&served));
+            let shedder = Arc::clone(&shedder);
+            let served = Arc::clone(&served);
             tasks.spawn(async move {
                 match number {
                     0..100 => shedder.queue_watcher().await,
@@ -271,7 +274,8 @@ mod tests {
             shedder.measured(BEHIND);
         }
         shedder.give_way();
-        let (began, some) = (Instant::now(), admitted(&shedder));
+        let began = Instant::now();
+        let some = admitted(&shedder);
         shedder.hold_back().await;
         assert!((10..200).contains(&some), "a few still get through: {some}");
         assert_eq!(began.elapsed(), HELD_BACK, "the others wait for their refusals");

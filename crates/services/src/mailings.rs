@@ -38,7 +38,8 @@ pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>)
             let queued = || {
                 node.read(|rows| rows.get::<Mailing>(id)).ok().flatten().map_or(0, |it| it.queued)
             };
-            let (before, began) = (queued(), Instant::now());
+            let before = queued();
+            let began = Instant::now();
             if !take_step(&node, Action::MailingStep(MailingStep { id, per_day })).await {
                 sleep(PERIOD).await;
                 break;

@@ -111,7 +111,8 @@ async fn archived_by_file(
     customer: UserId,
 ) -> Result<BTreeMap<u64, BTreeSet<OrderId>>, Failure> {
     let mut files = BTreeMap::<_, BTreeSet<_>>::new();
-    let (mut from, last) = (Some(0), (customer, OrderId::new(u128::MAX)));
+    let mut from = Some(0);
+    let last = (customer, OrderId::new(u128::MAX));
     while let Some(first) = from {
         from = node.read(|rows| {
             let keys =

@@ -36,7 +36,8 @@ const NICENESS: i32 = 10;
 /// has `Feature::PictureSizes`. Unfinished pictures are checked again after `RESCAN_PERIOD`. Never
 /// returns.
 pub async fn make_picture_sizes(node: Node) {
-    let (mut from, mut rescan_at) = (Revision::default(), None);
+    let mut from = Revision::default();
+    let mut rescan_at = None;
     let mut level = node.level();
     loop {
         // A new level may give an old picture another attempt.
@@ -44,8 +45,8 @@ pub async fn make_picture_sizes(node: Node) {
             level = node.level();
             from = Revision::default();
         }
-        let (first, last) =
-            ((from, ImageId::new(0)), (Revision::new(u64::MAX), ImageId::new(u128::MAX)));
+        let first = (from, ImageId::new(0));
+        let last = (Revision::new(u64::MAX), ImageId::new(u128::MAX));
         let may_work = || node.is_leader() && node.level().has(Feature::PictureSizes);
         let batch =
             may_work().then(|| node.read(|rows| rows.scan::<ImagesByTicket>(first, last, BATCH)));

@@ -65,7 +65,8 @@ fn stripe_captures_only_authorized_money_and_only_once() {
 
 #[test]
 fn a_parameter_that_stripe_removed_is_refused() {
-    let (stripe, form) = (Stripe::default(), format!("{INTENT}&payment_method_types[]=card"));
+    let stripe = Stripe::default();
+    let form = format!("{INTENT}&payment_method_types[]=card");
     let refused = stripe.validate(&request(CREATE, &form)).unwrap_err();
     assert_eq!(refused.1["error"]["code"], "payment_method_types_no_longer_supported");
     assert!(stripe.client_mistake(&refused).is_some());

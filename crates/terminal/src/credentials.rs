@@ -26,7 +26,8 @@ pub(crate) const KEY_VARIABLE: &str = "FIRSTCOME_MASTER_KEY";
 /// says what to do.
 pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
-        let (advice_on_owner, file) = (advice_on_owner(file, &error), file.display());
+        let advice_on_owner = advice_on_owner(file, &error);
+        let file = file.display();
         let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
         // A new key is no remedy for a file that only has to be saved again, or made private.
         let is_repairable = match &error {

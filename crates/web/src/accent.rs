@@ -64,7 +64,8 @@ impl Color {
                 .find(|it| fits(it.luminance()))
                 .unwrap_or(limit)
         };
-        let (light, dark) = (toward(WHITE, |it| it >= 0.87), toward(BLACK, |it| it <= 0.011));
+        let light = toward(WHITE, |it| it >= 0.87);
+        let dark = toward(BLACK, |it| it <= 0.011);
         let rule = |name, light, dark| format!("--{name}: light-dark(#{light}, #{dark});");
         let rules = [
             rule("ground", light, dark),
@@ -88,7 +89,8 @@ impl Color {
     }
 
     fn contrast(self, other: Self) -> f64 {
-        let (one, two) = (self.luminance() + 0.05, other.luminance() + 0.05);
+        let one = self.luminance() + 0.05;
+        let two = other.luminance() + 0.05;
         one.max(two) / one.min(two)
     }
 

@@ -84,7 +84,8 @@ impl Cookies {
         let mut cookies = Self { is_secure, ..Self::default() };
         let [access, refresh, device, intent, seen, language, count, checkout] =
             NAMES.map(|name| cookies.name(name));
-        let (own, unfinished) = (cookies.name("fc_"), cookies.name(UNFINISHED));
+        let own = cookies.name("fc_");
+        let unfinished = cookies.name(UNFINISHED);
         for (name, value) in pairs(headers) {
             let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
             cookies.were_sent |= name.trim().starts_with(&own);
@@ -261,8 +262,8 @@ mod tests {
     /// Story: nginx put the node's address into `Host`, and cookies lost `Secure`.
     #[test]
     fn cookies_are_secure_wherever_the_browser_uses_tls() {
-        let (link, here) =
-            (("referer", "https://shop.example/"), ("sec-fetch-site", "same-origin"));
+        let link = ("referer", "https://shop.example/");
+        let here = ("sec-fetch-site", "same-origin");
         for (lines, may_hide_tls, is_secure) in [
             (&[("origin", "https://shop.example")][..], false, true),
             (&[("x-forwarded-proto", "https")], false, true),

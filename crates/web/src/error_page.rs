@@ -79,7 +79,8 @@ fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page
             p role="status" data-again=(seconds) { (text!(v, "retry-page")) }
         }
     };
-    let (refresh_seconds, retry_after) = (Some(seconds), Some(retry_after));
+    let refresh_seconds = Some(seconds);
+    let retry_after = Some(retry_after);
     Page::Html(HtmlPage { status, refresh_seconds, retry_after, ..HtmlPage::new(title, body) })
 }
 

@@ -62,7 +62,8 @@ impl Place {
 /// Returns the translated message for an invalid field, which says how to fix it. `page` is the
 /// path that the form was sent to.
 pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> String {
-    let (Place { field, .. }, code) = (Place::of(&error.pointer), error.code.as_str());
+    let Place { field, .. } = Place::of(&error.pointer);
+    let code = error.code.as_str();
     let name = field.rsplit('.').next().unwrap_or_default();
     match (code, name, error.min, error.max) {
         (_, "provider", ..) => text!(locale, "field-provider"),
@@ -103,7 +104,8 @@ fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
             text!(locale, "field-amount-range", max = max)
         }
         (_, Some(min), Some(max)) if name.ends_with("_seconds") => {
-            let (min, max) = (locale.span(min), locale.span(max));
+            let min = locale.span(min);
+            let max = locale.span(max);
             text!(locale, "console-field-duration-range", min = min, max = max)
         }
         (_, Some(min), Some(max)) => text!(locale, "field-number-range", min = min, max = max),

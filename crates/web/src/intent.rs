@@ -58,7 +58,8 @@ impl Intent {
 /// Saves the submitted form in an encrypted cookie, to be resumed after logging in, and redirects
 /// to the login.
 pub(super) fn record(v: &Visit, item: Item, quantity: u32) -> Page {
-    let (page, own_price) = (v.next_without_code(), price_field_of(v.form_value("target")));
+    let page = v.next_without_code();
+    let own_price = price_field_of(v.form_value("target"));
     let mut form = v.form().clone();
     form.retain(|field, _| FIELDS.contains(&field.as_str()) || *field == own_price);
     let added = [

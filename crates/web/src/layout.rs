@@ -10,7 +10,8 @@ use crate::{assets, closed, console, picture, store, url};
 
 /// Renders the complete HTML document for a page, in the layout of the storefront or the console.
 pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
-    let (is_console, is_embedded) = (v.home() == "/console", url::is_embedded(v.path()));
+    let is_console = v.home() == "/console";
+    let is_embedded = url::is_embedded(v.path());
     let logo = v.shop.details.logo_url.as_deref().map(picture::small);
     let look = (!is_console).then_some(&v.shop.details);
     let page = html! {

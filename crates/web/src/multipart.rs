@@ -32,10 +32,12 @@ pub(super) async fn parts(
     files_bytes_max: usize,
 ) -> Option<Vec<Part>> {
     let delimiter = delimiter(content_type)?;
-    let (mut parts, mut kept) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut kept = 0;
     // The bytes that may still contain a delimiter, and the current part (`None` before the first
     // delimiter).
-    let (mut unread, mut current) = (b"\r\n".to_vec(), None::<Vec<u8>>);
+    let mut unread = b"\r\n".to_vec();
+    let mut current = None::<Vec<u8>>;
     let keep = |current: &mut Option<Vec<u8>>, bytes: &[u8]| {
         if let Some(part) = current {
             let room = (HEAD_BYTES_MAX + part_bytes_max + 1).saturating_sub(part.len());

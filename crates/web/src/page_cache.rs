@@ -98,7 +98,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn after_a_second_one_visitor_makes_the_page_anew_and_the_others_get_the_old_one() {
-        let (recent, page) = (PageCache::default(), Content::from("page"));
+        let recent = PageCache::default();
+        let page = Content::from("page");
         recent.put(key(0), page.clone());
         assert_eq!(recent.get(&key(0)), Some(page.clone()));
         tokio::time::advance(TTL).await;
@@ -122,7 +123,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn there_are_not_too_many() {
-        let (recent, page) = (PageCache::default(), Content::from("page"));
+        let recent = PageCache::default();
+        let page = Content::from("page");
         for n in 0..=PAGES_MAX {
             recent.put(key(n), page.clone());
         }

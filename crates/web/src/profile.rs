@@ -112,10 +112,8 @@ impl ProfileSource {
         else {
             return latest;
         };
-        let (cluster, shown) = (
-            (level, (pay_within_seconds, settings.short_hold_ms() / 1_000), is_closed),
-            &latest.details,
-        );
+        let cluster = (level, (pay_within_seconds, settings.short_hold_ms() / 1_000), is_closed);
+        let shown = &latest.details;
         let is_known = cluster
             == (
                 latest.level,

@@ -45,7 +45,8 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
 /// Serves a page request. Public pages come from the cache: fresh if possible, or stale instead of
 /// an error.
 async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
-    let (key, tokens) = (v.cache_key(), v.tokens());
+    let key = v.cache_key();
+    let tokens = v.tokens();
     if let Some(page) = key.as_ref().and_then(|key| pages.cache.get(key)) {
         v.host.admit_cached_page(&tokens).await;
         return response::html(&v, accept, StatusCode::OK, page, true);

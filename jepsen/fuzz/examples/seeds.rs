@@ -265,7 +265,8 @@ fn answers(vote: &[u8], id: &[u8]) -> Vec<u8> {
 
 /// At least one command of every kind.
 fn actions() -> Vec<(&'static str, Actor, Action)> {
-    let (node, staff) = (Actor::Node, shop::STAFF);
+    let node = Actor::Node;
+    let staff = shop::STAFF;
     let provider = Provider::Sandbox;
     let captured = Settlement::Captured { provider, provider_ref: "p-1".into(), amount: 15_000 };
     let declined = Settlement::Declined { attempt: 1, code: "no_funds".into(), is_final: false };
@@ -332,7 +333,8 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
     let address = Some(ShipTo::Saved(home));
     let order_wishes =
         WishlistOrder { id: id(9), address, expected_total: None, pass: Pass::default() };
-    let (old, new) = (Sealed(vec![1; 150]), Sealed(vec![2; 200]));
+    let old = Sealed(vec![1; 150]);
+    let new = Sealed(vec![2; 200]);
     let save = AddressAdd { id: home, body: old, country: None };
     let country = CountryCode::new("DE");
     let move_house =
@@ -418,9 +420,12 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
 
 /// The commands with which an order is put right.
 fn corrections() -> Vec<(&'static str, Actor, Action)> {
-    let (staff, buyer, id) = (shop::STAFF, shop::customer(1), OrderId::new(1));
+    let staff = shop::STAFF;
+    let buyer = shop::customer(1);
+    let id = OrderId::new(1);
     let lines = vec![RequestedLine { target: shop::POOLS[1], quantity: 1 }];
-    let (address, expected_total) = (Some(ShipTo::Later), None);
+    let address = Some(ShipTo::Later);
+    let expected_total = None;
     let later = OrderCreate {
         id: OrderId::new(9),
         lines: lines.clone(),
@@ -454,7 +459,9 @@ fn corrections() -> Vec<(&'static str, Actor, Action)> {
 
 /// The shop's profile, and a sale over two variants. Each builds on those before it.
 fn about_the_catalogue() -> Vec<(&'static str, Actor, Action)> {
-    let (staff, parent, germany) = (shop::STAFF, ProductId::new(2), CountryCode::new("DE"));
+    let staff = shop::STAFF;
+    let parent = ProductId::new(2);
+    let germany = CountryCode::new("DE");
     let countries = vec![germany, None];
     let profile = Profile {
         url: Some("https://shop.example".into()),
@@ -490,7 +497,8 @@ fn about_the_catalogue() -> Vec<(&'static str, Actor, Action)> {
 
 /// A draw, an access code and a mailbox.
 fn about_openings() -> Vec<(&'static str, Actor, Action)> {
-    let (staff, id) = (shop::STAFF, SaleId::new(77));
+    let staff = shop::STAFF;
+    let id = SaleId::new(77);
     let limit_by = Some(LimitBy { mailbox: false, claim: true });
     let admission = Admission { limit_by, per_second: Some(5), ..fixture::local_draw() };
     let sale =
@@ -515,7 +523,9 @@ fn about_openings() -> Vec<(&'static str, Actor, Action)> {
 
 /// A picture that is complete, and one that is not.
 fn about_pictures() -> Vec<(&'static str, Actor, Action)> {
-    let (staff, id, other) = (shop::STAFF, ImageId::new(1), ImageId::new(2));
+    let staff = shop::STAFF;
+    let id = ImageId::new(1);
+    let other = ImageId::new(2);
     let chunk = |image| {
         let chunk = ImageChunk { image, number: 0, bytes: ChunkBytes(vec![9; 70]) };
         Action::ImageChunkPut(ImageChunkPut { chunk })
@@ -531,10 +541,13 @@ fn about_pictures() -> Vec<(&'static str, Actor, Action)> {
 
 /// The life of a second factor.
 fn about_second_factors() -> Vec<(&'static str, Actor, Action)> {
-    let (staff, user, password_version) = (shop::STAFF, UserId::new(1), 1);
-    let (secret, macs) = (|| Sealed(vec![1; 66]), || vec![[1; 32], [2; 32]]);
-    let (code, recovery) =
-        (CheckedCode::App { secret: Revision::new(9), step: 7 }, CheckedCode::Recovery([1; 32]));
+    let staff = shop::STAFF;
+    let user = UserId::new(1);
+    let password_version = 1;
+    let secret = || Sealed(vec![1; 66]);
+    let macs = || vec![[1; 32], [2; 32]];
+    let code = CheckedCode::App { secret: Revision::new(9), step: 7 };
+    let recovery = CheckedCode::Recovery([1; 32]);
     let begin = SecondFactorBegin { user, password_version, secret: secret() };
     let confirm = SecondFactorConfirm { user, code, recovery_codes: macs(), session: None };
     let renew = SecondFactorRenew { user, password_version, code, recovery_codes: macs() };
@@ -563,8 +576,10 @@ fn about_second_factors() -> Vec<(&'static str, Actor, Action)> {
 
 /// The same about webhooks.
 fn about_webhooks() -> Vec<(&'static str, Actor, Action)> {
-    let (node, staff) = (Actor::Node, shop::STAFF);
-    let (id, secret) = (WebhookId::new(1), || Sealed(vec![1; 66]));
+    let node = Actor::Node;
+    let staff = shop::STAFF;
+    let id = WebhookId::new(1);
+    let secret = || Sealed(vec![1; 66]);
     let after = EventPosition::end_of(Revision::new(1));
     let url = "https://shop.example/events".to_owned();
     let events = vec!["order.paid".to_owned()];
@@ -592,7 +607,8 @@ fn about_webhooks() -> Vec<(&'static str, Actor, Action)> {
 
 /// The same about the keys of the cluster, and its members.
 fn about_keys() -> [(&'static str, Actor, Action); 4] {
-    let (node, staff) = (Actor::Node, shop::STAFF);
+    let node = Actor::Node;
+    let staff = shop::STAFF;
     let next = ClusterKey { number: 2, ..cluster_keys().remove(4) };
     let account = RekeyedUser {
         user: UserId::new(1001),
@@ -612,9 +628,14 @@ fn about_keys() -> [(&'static str, Actor, Action); 4] {
 
 /// The same about users, their sessions and their mail.
 fn about_people() -> Vec<(&'static str, Actor, Action)> {
-    let (node, staff, anyone) = (Actor::Node, shop::STAFF, Actor::Anyone);
-    let (user, session, effect) = (UserId::new(1001), SessionId::new(1), EffectId::new(1));
-    let (email, sealed) = (EmailIndex([1; 32]), || Sealed(vec![1; 66]));
+    let node = Actor::Node;
+    let staff = shop::STAFF;
+    let anyone = Actor::Anyone;
+    let user = UserId::new(1001);
+    let session = SessionId::new(1);
+    let effect = EffectId::new(1);
+    let email = EmailIndex([1; 32]);
+    let sealed = || Sealed(vec![1; 66]);
     let account = Account {
         email_index: email,
         email_key: 1,
@@ -626,11 +647,13 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
     };
     let home = AddressAdd { id: AddressId::new(1), body: sealed(), country: None };
     let code = |purpose| {
-        let (mac, letter) = ([1; 32], sealed());
+        let mac = [1; 32];
+        let letter = sealed();
         Action::EmailCodeRequest(EmailCodeRequest { purpose, email, mac, effect, letter })
     };
     let confirm = EmailCodeConfirm { email, mac: [1; 32], proof: [2; 32] };
-    let (mac, letter) = ([1; 32], sealed());
+    let mac = [1; 32];
+    let letter = sealed();
     let ask_to_move = EmailChangeRequest { password_version: 1, email, mac, effect, letter };
     let moved = EmailChangeConfirm {
         if_version: 1,
@@ -670,7 +693,8 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
     let report = |attempt| Action::EffectReport(EffectReport { id: effect, attempts: 0, attempt });
     let later = Attempt::Retry { wait_ms: 1_000, code: "mail_busy".into() };
     let ours = Actor::Session { user, session, role: Role::Customer };
-    let (key, scopes) = (ApiKeyId::new(1), Scopes::default().with(Permission::SalesWrite));
+    let key = ApiKeyId::new(1);
+    let scopes = Scopes::default().with(Permission::SalesWrite);
     let program = Actor::ApiKey { owner: user, key, role: Role::Operator, scopes };
     let api_key = ApiKeyCreate {
         id: key,
@@ -681,7 +705,8 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         networks: Vec::new(),
         life_ms: 60_000,
     };
-    let (day, provider) = (0, Provider::Stripe);
+    let day = 0;
+    let provider = Provider::Stripe;
     let reconcile = ReconciliationRequest { day, provider };
     let report_of = Report { begun_at: Millis::new(1), compared: 1, findings: Vec::new(), more: 0 };
     let reconciled = ReconciliationReport { day, provider, report: report_of };
@@ -961,7 +986,9 @@ fn record<R: Row + Versioned>(row: &R) -> (u16, Vec<u8>, Vec<u8>) {
 
 /// Returns a sample snapshot record for each table that feature level 3 added.
 fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
-    let (id, sale, until) = (samples::MESSAGE, samples::SALE, Millis::new(1));
+    let id = samples::MESSAGE;
+    let sale = samples::SALE;
+    let until = Millis::new(1);
     let mailing = Mailing {
         id,
         target: PoolId::Sale(sale),

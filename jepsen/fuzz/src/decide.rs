@@ -69,7 +69,8 @@ impl World {
         let pool = POOLS[usize::from(which) % 3];
         let sale = 1 + which % 2;
         let id = 1 + u32::from(which) % self.orders;
-        let (units, quantity) = (u32::from(amount % 4), 1 + u64::from(amount % 4));
+        let units = u32::from(amount % 4);
+        let quantity = 1 + u64::from(amount % 4);
         let buyer = customer(which / 3 % 5);
         let (actor, action) = match what % 16 {
             0..=5 => {

@@ -100,7 +100,8 @@ impl Site {
         }
         let patience = if is_complete(request) { ANSWER_MAX } else { INCOMPLETE };
         stream.set_read_timeout(Some(patience)).expect("a limit");
-        let (mut answer, mut chunk) = (Vec::new(), [0; 4096]);
+        let mut answer = Vec::new();
+        let mut chunk = [0; 4096];
         let mut said_all = false;
         loop {
             match stream.read(&mut chunk) {

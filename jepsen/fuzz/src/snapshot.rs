@@ -50,7 +50,8 @@ pub fn snapshot_bytes(data: &[u8]) -> Reached {
                 assert_eq!(further.applied(), state.applied());
                 assert_eq!(snapshot_of(&further), again, "a snapshot changes on its way");
             } else {
-                let (again, sent) = (again.concat(), chunks.concat());
+                let again = again.concat();
+                let sent = chunks.concat();
                 assert_eq!(
                     without_release(again),
                     without_release(sent),
@@ -144,7 +145,9 @@ impl Records {
 
     /// The chunk, with the counts, the hash and the checksum that these rows ask for.
     pub fn chunk(&self) -> Vec<u8> {
-        let (mut rows, mut counts, mut hash) = (Vec::new(), BTreeMap::<u16, u64>::new(), 0_u128);
+        let mut rows = Vec::new();
+        let mut counts = BTreeMap::<u16, u64>::new();
+        let mut hash = 0_u128;
         for (table, key, value) in &self.rows {
             *counts.entry(*table).or_default() += 1;
             if *table < FIRST_INDEX {

@@ -220,7 +220,8 @@ impl World {
         let applied = self.state().applied().revision.map_or(0, Revision::get);
         let last = self.queued.last.unwrap_or(0).min(applied + u64::from(amount % 4));
         for revision in applied + 1..=last {
-            let (stamp, command) = (stamp(revision), command(revision));
+            let stamp = stamp(revision);
+            let command = command(revision);
             let Expected { mut rows, .. } = self.states[&(revision - 1)].clone();
             let recorded = decide(&rows, &command, stamp)
                 .record(|outcome| codec::encode_at(outcome, self.state().level()));
@@ -378,7 +379,8 @@ fn assert_same(view: &ReadView, rows: &Memory) {
         visit_kind(table.table, Compare(view, rows)).expect("a table of the registry has a kind");
     }
     assert_same_keys::<Due>(view, rows, FIRST_DUE, LAST_DUE);
-    let (first, last) = (Revision::new(0), Revision::new(u64::MAX));
+    let first = Revision::new(0);
+    let last = Revision::new(u64::MAX);
     assert_same_keys::<ReceiptsByScope>(view, rows, (0, first), (u128::MAX, last));
     for pool in shop::POOLS {
         let first = (pool, Millis::new(i64::MIN), OrderId::new(0));

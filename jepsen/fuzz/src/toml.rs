@@ -36,7 +36,9 @@ pub fn cluster_toml(data: &[u8]) -> Reached {
 
 /// What `serve --print-config` says, as a file.
 fn shown(config: &Config) -> String {
-    let (mut nodes, mut issuers, mut lines) = (Vec::new(), Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut issuers = Vec::new();
+    let mut lines = Vec::new();
     for shown in config.show() {
         if shown.key == "cluster.nodes" {
             nodes.push(shown.value);

@@ -109,7 +109,8 @@ impl Client {
         let endpoint = self.context.endpoints.get(at).and_then(|endpoint| endpoint.lock().clone());
         let endpoint = endpoint.ok_or_else(|| Lost::BeforeFirstByte("refused".into()))?;
         let (answer, answered) = oneshot::channel();
-        let (handle, request) = (endpoint.handle.clone(), request.clone());
+        let handle = endpoint.handle.clone();
+        let request = request.clone();
         let job = handle.spawn(async move {
             let served = serve(endpoint, request).await;
             drop(answer.send(served));

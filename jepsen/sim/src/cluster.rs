@@ -157,7 +157,8 @@ impl Cluster {
         };
         let hosts = (0..config.nodes).map(host).collect();
         let endpoints = Arc::new((0..config.nodes).map(|_| Mutex::new(None)).collect());
-        let (config, rng) = (config.clone(), Rng::of(seed, 3));
+        let config = config.clone();
+        let rng = Rng::of(seed, 3);
         let disks_lie = Arc::default();
         Self { time, trace, net, hosts, endpoints, disks_lie, config, keys, rng }
     }
@@ -233,7 +234,8 @@ impl Cluster {
             tokio::spawn(async move {
                 let started = Node::start(options, Shop).await;
                 if let Ok(node) = &started {
-                    let (node, report) = (node.clone(), Arc::clone(&report));
+                    let node = node.clone();
+                    let report = Arc::clone(&report);
                     tokio::spawn(async move {
                         let failed = node.failed().await;
                         report.lock().failed = Some(failed);

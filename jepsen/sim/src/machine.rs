@@ -87,7 +87,8 @@ impl Machine for SimMachine {
 
     fn disk_delay(&self) -> Duration {
         let (low, high) = &self.controls.sync_us;
-        let (low, high) = (low.load(Ordering::Relaxed), high.load(Ordering::Relaxed));
+        let low = low.load(Ordering::Relaxed);
+        let high = high.load(Ordering::Relaxed);
         Duration::from_micros(self.rng.lock().between(low, high))
     }
 

@@ -233,7 +233,9 @@ fn one(args: &RunArgs) -> anyhow::Result<bool> {
     }
     let dir = run::directory(&args.store, args.seed)?;
     let outcome = run::run(&config, &dir, args.verbose, args.lying_disks)?;
-    let (seed, digest, summary) = (args.seed, outcome.digest, &outcome.summary);
+    let seed = args.seed;
+    let digest = outcome.digest;
+    let summary = &outcome.summary;
     match &outcome.violation {
         None => {
             println!("seed {seed} held, digest {digest:016x}: {summary}");
@@ -284,7 +286,8 @@ fn meta(first: u64, count: u64) -> anyhow::Result<bool> {
     let mut seen = Vec::new();
     let mut held = true;
     for seed in first..first + count {
-        let (once, twice) = (digest(seed)?, digest(seed)?);
+        let once = digest(seed)?;
+        let twice = digest(seed)?;
         println!(
             "seed {seed}: {once} {twice} {}",
             if once == twice { "same" } else { "DIFFERENT" }

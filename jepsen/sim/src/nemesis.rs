@@ -442,7 +442,8 @@ impl Nemesis {
 
     fn partition(&mut self, cluster: &Cluster, victim: usize, now: u64) {
         let count = cluster.hosts.len();
-        let (mut here, mut one_way) = (vec![victim], self.rng.per_mille(300));
+        let mut here = vec![victim];
+        let mut one_way = self.rng.per_mille(300);
         let kind = match self.rng.below(4) {
             0 => {
                 let other = (victim + 1 + self.rng.index(count - 1)) % count;
@@ -470,7 +471,8 @@ impl Nemesis {
         let inward = self.rng.per_mille(500);
         let until = now + ns(self.rng.time(50, 12_000));
         for (from, to) in (0..count).flat_map(|a| (0..count).map(move |b| (a, b))) {
-            let (from_here, to_here) = (here.contains(&from), here.contains(&to));
+            let from_here = here.contains(&from);
+            let to_here = here.contains(&to);
             let crosses = from_here != to_here && (!one_way || to_here == inward);
             if crosses {
                 cluster.net.change(from, to, |link| link.cut = true);

@@ -391,8 +391,10 @@ impl AsyncWrite for Stream {
         let now = self.net.time.here();
         let mut inner = self.net.inner.lock();
         let mut pipe = self.outgoing.lock();
-        let (from, to) = (pipe.from, pipe.to);
-        let (link, back) = (Net::link(&inner, from, to), Net::link(&inner, to, from));
+        let from = pipe.from;
+        let to = pipe.to;
+        let link = Net::link(&inner, from, to);
+        let back = Net::link(&inner, to, from);
         let unreachable = link.cut || back.cut || inner.dark.get(to).copied().unwrap_or(true);
         let breaks = (pipe.orphaned && !unreachable)
             || (link.resets_per_mille > 0 && inner.rng.per_mille(link.resets_per_mille));

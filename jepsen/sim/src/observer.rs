@@ -158,7 +158,8 @@ impl Observer {
                 trace.violated("monotonic vote", text);
             }
             if now.checkpointed < before.checkpointed {
-                let (old, new) = (before.checkpointed, now.checkpointed);
+                let old = before.checkpointed;
+                let new = now.checkpointed;
                 let text = format!("{name}: checkpoint went back from {old} to {new}");
                 trace.violated("monotonic checkpoint", text);
             }
@@ -247,7 +248,8 @@ impl Observer {
         if !now.leads {
             return;
         }
-        let (term, leader) = (now.term, now.id);
+        let term = now.term;
+        let leader = now.id;
         // It leads in its own name; the vote is what its followers obey.
         if now.leader != Some(leader) {
             let text = format!("{name} leads term {term}, in which {:?} was elected", now.leader);

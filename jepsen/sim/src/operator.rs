@@ -210,7 +210,8 @@ impl Operator {
     async fn add(&mut self, at: usize) {
         let name = format!("n{}", at + 1);
         // The machine's ids grow; a node that lags may still show an earlier one.
-        let (mut newest, mut looks) = (0, 0);
+        let mut newest = 0;
+        let mut looks = 0;
         loop {
             tokio::time::sleep(PAUSE).await;
             if self.is_gone(at) {
@@ -220,7 +221,9 @@ impl Operator {
                 self.ask(at, |node| async move { node.cluster(false).await }).await;
             let Some(Ok(status)) = status else { continue };
             let Some(member) = status.members.iter().find(|member| member.name == name) else {
-                let (name, api, peer) = (name.clone(), Cluster::api(at), Cluster::peer(at));
+                let name = name.clone();
+                let api = Cluster::api(at);
+                let peer = Cluster::peer(at);
                 let added: Option<Result<u64, Failure>> = self
                     .ask(at, |node| async move { node.add_member(name, api, peer).await })
                     .await;

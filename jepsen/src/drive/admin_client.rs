@@ -40,7 +40,8 @@ impl AdminClient {
 
     /// Reads until the node answers, or the time is up.
     pub fn get(&mut self, api: SocketAddr, path: &str) -> anyhow::Result<Value> {
-        let (began, mut last) = (Instant::now(), String::new());
+        let began = Instant::now();
+        let mut last = String::new();
         while began.elapsed() < PATIENCE {
             match self.client.send(api, &Request::get(path, &self.staff)) {
                 Ok(answer) if answer.status == 200 => return answer.body.context("not JSON"),
@@ -73,7 +74,8 @@ impl AdminClient {
 
     /// The same for any write that may be repeated.
     pub fn write(&mut self, api: SocketAddr, request: &Request) -> anyhow::Result<Value> {
-        let (answer, Request { method, path, .. }) = (self.send(api, request)?, request);
+        let answer = self.send(api, request)?;
+        let Request { method, path, .. } = request;
         ensure!(
             answer.is_success(),
             "{method} {path} at {api}: {} {:?}",
@@ -85,7 +87,8 @@ impl AdminClient {
 
     /// Repeats a request until it is carried out or refused, or the time is up.
     pub fn send(&mut self, api: SocketAddr, request: &Request) -> anyhow::Result<Response> {
-        let (began, mut last) = (Instant::now(), String::new());
+        let began = Instant::now();
+        let mut last = String::new();
         while began.elapsed() < PATIENCE {
             match self.client.send(api, request) {
                 Ok(answer) if answer.status < 500 && answer.status != 429 => return Ok(answer),

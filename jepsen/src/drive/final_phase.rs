@@ -124,7 +124,8 @@ pub fn settle_payments(
     wait_for_calls(admin, api)?;
     for payment in admin.list(api, OWED)?.iter().step_by(2) {
         let text = |name: &str| payment[name].as_str().with_context(|| format!("no {name}"));
-        let (id, order) = (text("id")?, text("order_id")?);
+        let id = text("id")?;
+        let order = text("order_id")?;
         // For an order that goes on, a refund without a body would be one of all that is left.
         let (path, body) = if text("order_status")? == "paid" {
             (format!("/v1/admin/payments/{id}/refund-retries"), json!({"reason": "It failed."}))

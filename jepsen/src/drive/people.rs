@@ -35,7 +35,8 @@ impl People {
     ) -> anyhow::Result<Self> {
         let threads = nodes.len() * AT_ONCE;
         let share = |first: usize, api: SocketAddr| {
-            let (mut client, mut mail) = (AdminClient::new(staff.to_owned()), mail.clone());
+            let mut client = AdminClient::new(staff.to_owned());
+            let mut mail = mail.clone();
             let emails = (first..count).step_by(threads).map(|n| format!("p{n}@{run}.example.com"));
             let one = |email: String| {
                 let customer = sign_up(&mut client, api, &email, &mut mail)?;

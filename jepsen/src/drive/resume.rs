@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn the_earlier_run_loses_its_data_and_keeps_its_history() {
-        let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let old = tempfile::tempdir().unwrap();
+        let new = tempfile::tempdir().unwrap();
         fs::create_dir_all(old.path().join("data/n1")).unwrap();
         fs::write(old.path().join("master.key"), "k").unwrap();
         fs::write(old.path().join("history.jsonl"), "h").unwrap();

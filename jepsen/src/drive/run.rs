@@ -143,7 +143,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         _ => false,
     };
     if is_left_out {
-        let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
+        let workload = plan.workload.name();
+        let nemesis = plan.nemesis.name();
         metadata.missing.push(format!("{workload} does not run under {nemesis}"));
     } else if matches!(plan.workload, Kind::Variants | Kind::Draw | Kind::OtherShop) {
         cluster.has_test_clock = true;
@@ -208,7 +209,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     }
     write_json(&dir.join("test.json"), &metadata)?;
     let mut mail = Mailbox::new(cluster.nodes.iter().map(|node| node.data_dir.clone()));
-    let (seed, nodes) = (plan.seed, plan.nodes);
+    let seed = plan.seed;
+    let nodes = plan.nodes;
     let mut config = WorkloadConfig {
         seed,
         nodes,
@@ -220,7 +222,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         provider: payment::Provider::Toss,
     };
     let people = (plan.workload == Kind::CallOff && !is_left_out).then(|| {
-        let (count, run) = (workload::PEOPLE * config.buyers(), metadata.started_unix_ms);
+        let count = workload::PEOPLE * config.buyers();
+        let run = metadata.started_unix_ms;
         People::sign_up(count, &format!("r{run}"), (&live.nodes, &live.staff), &mail)
     });
     let people = people.transpose()?;
@@ -282,7 +285,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         }
     }
     // Also of a broken cluster: what the other nodes show may help.
-    let (sales, products) = (workload.sales(), workload.products());
+    let sales = workload.sales();
+    let products = workload.products();
     if let Err(error) = final_phase::dump(
         &live,
         &mut admin,
@@ -370,7 +374,8 @@ fn describe(plan: &Plan, cluster: &Cluster, binary_sha256: String) -> anyhow::Re
 
 fn directory(plan: &Plan) -> anyhow::Result<PathBuf> {
     let now = run_metadata::utc_now()?;
-    let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
+    let workload = plan.workload.name();
+    let nemesis = plan.nemesis.name();
     let dir = plan.store.join(format!("{now}-{workload}-{nemesis}-{}", plan.seed));
     fs::create_dir_all(&plan.store)
         .with_context(|| format!("cannot create {}", plan.store.display()))?;
@@ -532,9 +537,11 @@ fn complete_open_requests(
         workload.close();
         workload.clients()
     };
-    let (late, done) = (AtomicBool::new(false), AtomicBool::new(false));
+    let late = AtomicBool::new(false);
+    let done = AtomicBool::new(false);
     thread::scope(|scope| {
-        let (late, done) = (&late, &done);
+        let late = &late;
+        let done = &done;
         scope.spawn(move || {
             let until = Instant::now() + close_limit(plan);
             while !done.load(Ordering::Relaxed) {

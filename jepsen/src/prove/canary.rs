@@ -12,7 +12,9 @@ use crate::judge::check::{CHECKERS, Checker, Evidence, Verdict};
 
 /// Judges all recorded histories of all checkers, in the repository at `top`.
 pub(super) fn prove(top: &Path) -> Outcome {
-    let (began, mut count, mut wrong) = (Instant::now(), 0, Vec::new());
+    let began = Instant::now();
+    let mut count = 0;
+    let mut wrong = Vec::new();
     for checker in CHECKERS {
         match accepted(checker, &top.join("jepsen/regressions/invalid").join(checker.name)) {
             Ok((histories, accepted)) => {

@@ -113,8 +113,10 @@ fn tell(number: u64, ran: &FinishedRun, what: &str) {
 
 fn arguments(options: &Options, row: &Row, binary: &Path, seed: u64) -> Vec<String> {
     let Catcher::Live { workload, nemesis, .. } = row.catcher else { return Vec::new() };
-    let (binary, store) = (binary.to_string_lossy(), options.store.to_string_lossy());
-    let (seconds, seed) = (options.seconds.to_string(), seed.to_string());
+    let binary = binary.to_string_lossy();
+    let store = options.store.to_string_lossy();
+    let seconds = options.seconds.to_string();
+    let seed = seed.to_string();
     let mut words: Vec<&str> = vec!["--workload", workload, "--nemesis", nemesis];
     words.extend(["--seconds", &seconds, "--calm", CALM_SECONDS, "--seed", &seed]);
     words.extend(["--store", &store, "--binary", &binary, "--fault-binary", &binary]);

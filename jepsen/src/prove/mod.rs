@@ -355,7 +355,8 @@ fn line(out: &mut impl io::Write, row: &Row, outcome: &Outcome) -> io::Result<()
         Outcome::Caught(time, _) => format!("{:.2} s", time.as_secs_f64()),
         _ => String::new(),
     };
-    let (layer, catcher) = (row.layer.name(), row.catcher.name());
+    let layer = row.layer.name();
+    let catcher = row.catcher.name();
     writeln!(out, "{:<36} {layer:<5} {catcher:<60} {time:>7}  {}", row.bug, outcome.name())?;
     match outcome {
         Outcome::Worthless(why) | Outcome::NotRun(why) => writeln!(out, "    - {why}"),
@@ -374,8 +375,10 @@ fn print(proved: &[(Row, Outcome)], built: Duration, all: Duration) -> io::Resul
         writeln!(out, "{bug:<36} {:<5} not proved: {why}", layer.name())?;
     }
     let caught = proved.iter().filter(|(_, outcome)| matches!(outcome, Outcome::Caught(..)));
-    let (caught, rows) = (caught.count(), proved.len());
-    let (built, ran) = (built.as_secs(), all.saturating_sub(built).as_secs());
+    let caught = caught.count();
+    let rows = proved.len();
+    let ran = all.saturating_sub(built).as_secs();
+    let built = built.as_secs();
     writeln!(out, "{caught} of {rows} rows caught; build {built} s, tests {ran} s")
 }
 
@@ -428,8 +431,10 @@ fn markdown(proved: &[(Row, Outcome)]) -> String {
             Outcome::Caught(time, _) => format!("{:.2} s", time.as_secs_f64()),
             _ => String::new(),
         };
-        let (layer, catcher) = (row.layer.name(), row.catcher.name());
-        let (bug, word) = (row.bug, outcome.name());
+        let layer = row.layer.name();
+        let catcher = row.catcher.name();
+        let bug = row.bug;
+        let word = outcome.name();
         // Writing to a string cannot fail.
         _ = writeln!(text, "| `{bug}` | {layer} | {catcher} | {time} | {word} |");
     }

@@ -99,8 +99,8 @@ pub fn verify(email: &str) -> Invocation {
 
 /// Tries a code.
 pub fn guess(email: &str, code: &str, is_right: bool) -> Invocation {
-    let (value, body) =
-        (json!({"email": email, "right": is_right}), json!({"email": email, "code": code}));
+    let value = json!({"email": email, "right": is_right});
+    let body = json!({"email": email, "code": code});
     public("guess", "/v1/auth/email-verifications/confirm", value, body)
 }
 
@@ -145,8 +145,8 @@ pub fn ask_code(email: &str) -> Invocation {
 
 /// Logs in with the right sign-in code, under an idempotency key.
 pub fn code_login(email: &str, code: &str, key: &str) -> Invocation {
-    let (value, body) =
-        (json!({"email": email, "key": key}), json!({"email": email, "code": code}));
+    let value = json!({"email": email, "key": key});
+    let body = json!({"email": email, "code": code});
     let mut login = public("code_login", "/v1/auth/code-logins", value, body);
     login.request.key = Some(key.to_owned());
     login

@@ -117,7 +117,8 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
         ENTER => json!(Receipt::deserialize(body).ok()?),
         DRAW => json!(Draw::deserialize(body).ok()?),
         ENTRY => {
-            let (status, draw) = (body.get("status")?, &body["draw"]);
+            let status = body.get("status")?;
+            let draw = &body["draw"];
             json!({"status": status, "order": body["order_id"], "index": draw["index"],
                 "place": draw["place"]})
         }

@@ -32,7 +32,8 @@ pub fn order_row(row: &Value) -> anyhow::Result<OrderRow> {
 }
 
 fn refund_row(row: &Value) -> Option<RefundRow> {
-    let (status, reason) = (text(row, "status")?, text(row, "reason")?);
+    let status = text(row, "status")?;
+    let reason = text(row, "reason")?;
     Some(RefundRow { amount: amount(row)?, status, reason })
 }
 
@@ -75,7 +76,8 @@ pub fn wait_row(row: &Value) -> Option<WaitRow> {
     let name = text(row, "type")?;
     let data = row.get("data")?;
     let entry = text(data, "waitlist_entry_id")?;
-    let (revision, pool) = (number(row, "revision")?, text(data, "pool")?);
+    let revision = number(row, "revision")?;
+    let pool = text(data, "pool")?;
     Some(WaitRow { revision, name, entry, pool, order: text(data, "order_id") })
 }
 

@@ -107,7 +107,8 @@ impl RunMetadata {
 /// SHA-256 of a file, in hex.
 pub fn sha256(path: &Path) -> anyhow::Result<String> {
     let mut file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
-    let (mut hasher, mut block) = (Sha256::new(), vec![0; 1 << 16]);
+    let mut hasher = Sha256::new();
+    let mut block = vec![0; 1 << 16];
     loop {
         match file.read(&mut block) {
             Ok(0) => return Ok(hex::encode(hasher.finalize())),

@@ -12,7 +12,9 @@ pub fn unix_ms(text: &str) -> Option<i64> {
 /// The timestamp of these milliseconds since 1970.
 pub fn rfc3339(unix_ms: i64) -> anyhow::Result<String> {
     let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(unix_ms) * 1_000_000)?;
-    let (year, month, day) = (at.year(), u8::from(at.month()), at.day());
+    let year = at.year();
+    let month = u8::from(at.month());
+    let day = at.day();
     let (hour, minute, second, ms) = at.to_hms_milli();
     Ok(format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{ms:03}Z"))
 }

@@ -361,7 +361,8 @@ fn shortened(text: &str) -> String {
         Some(serde_json::Value::String(text)) => text,
         _ => String::new(),
     };
-    let (level, message) = (take("level"), take("msg"));
+    let level = take("level");
+    let message = take("msg");
     take("node");
     take("ts");
     let rest = fields.iter().map(|(name, value)| format!(" {name}={value}"));

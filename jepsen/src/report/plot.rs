@@ -67,7 +67,8 @@ impl Axis {
         let whole = self.to.saturating_sub(self.from) / SECOND;
         let steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
         let step = steps.into_iter().find(|step| whole / step <= 12).unwrap_or(1_200) * SECOND;
-        let (first, last) = (self.from.div_ceil(step), self.to / step);
+        let first = self.from.div_ceil(step);
+        let last = self.to / step;
         (first..=last).map(move |mark| mark * step)
     }
 
@@ -168,7 +169,8 @@ fn target(fault: &Event) -> String {
 pub(super) fn draw_bands(bands: &[Band], axis: &Axis, top: f64, bottom: f64) -> String {
     let mut out = String::new();
     for band in bands.iter().filter(|band| band.to >= axis.from && band.from <= axis.to) {
-        let (x, end) = (axis.x(band.from), axis.x(band.to));
+        let x = axis.x(band.from);
+        let end = axis.x(band.to);
         let class = if band.took_effect { "fault" } else { "fault idle" };
         out += &format!(
             "<rect class=\"{class}\" x={x:.1} y={top} width={:.1} height={:.1}><title>{} {} from {} \

@@ -90,7 +90,8 @@ fn bars(own: &[&Attempt], axis: &Axis, y: f64, shown: usize, middle: u64, span: 
         let refused =
             matches!(&attempt.end, End::Ok { value, .. } if value.get("refused").is_some());
         let class = class(attempt, refused);
-        let (x, end) = (axis.x(attempt.called), axis.x(end_of(attempt)));
+        let x = axis.x(attempt.called);
+        let end = axis.x(end_of(attempt));
         let width = (end - x).max(BAR_MIN);
         let near = attempt.called.abs_diff(middle) * (shown as u64)
             < span.saturating_mul(TITLES_MAX as u64) / 2;

@@ -220,7 +220,8 @@ impl AccountService {
     fn create(&mut self, body: &Value, role: &str) -> (u16, Value) {
         let text = |name: &str| body[name].as_str().unwrap().to_owned();
         let id = self.mint("usr");
-        let (email, password) = (text("email"), text("password"));
+        let email = text("email");
+        let password = text("password");
         let user = User { email, password, role: role.to_owned(), blocked: false, version: 1 };
         self.users.insert(id.clone(), user);
         (201, json!({"id": id}))

@@ -268,7 +268,8 @@ fn rehearse(kind: Kind, seed: u64) -> Run {
         provider: Provider::Toss,
     };
     let mut workload = kind.workload(setting);
-    let (page, clock) = (Page::default(), Arc::new(AtomicU64::new(0)));
+    let page = Page::default();
+    let clock = Arc::new(AtomicU64::new(0));
     let now = Arc::clone(&clock);
     let recorder =
         Recorder::with_clock(page.clone(), "r", move || now.load(Ordering::Relaxed)).unwrap();

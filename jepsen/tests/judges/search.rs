@@ -138,7 +138,8 @@ fn histories() -> impl Strategy<Value = Vec<Invocation>> {
 /// Compares many histories, and checks that both outcomes were common.
 #[track_caller]
 fn compare(agrees: impl Fn(&[Invocation], bool) -> Result<bool, TestCaseError>) {
-    let (yes, no) = (Cell::new(0_u32), Cell::new(0_u32));
+    let yes = Cell::new(0_u32);
+    let no = Cell::new(0_u32);
     let mut runner = TestRunner::new(Config { failure_persistence: None, ..Config::default() });
     let ran = runner.run(&histories(), |spans| {
         let found = is_linearizable(&spans);
@@ -149,7 +150,8 @@ fn compare(agrees: impl Fn(&[Invocation], bool) -> Result<bool, TestCaseError>) 
         Ok(())
     });
     ran.unwrap_or_else(|error| panic!("{error}"));
-    let (yes, no) = (yes.get(), no.get());
+    let yes = yes.get();
+    let no = no.get();
     assert!(yes.min(no) * 10 >= yes + no, "{yes} linearizable, {no} not");
 }
 
@@ -272,7 +274,8 @@ fn four_hundred_operations_by_eight_processes_are_searched_in_few_steps() {
         .map(|at| {
             let value = u8::try_from(at / 8 % 200).unwrap() + 1;
             // Eight at a time: one writes, the others read that value before the next eight begin.
-            let (from, to) = (at / 8 * 10, at / 8 * 10 + 9);
+            let from = at / 8 * 10;
+            let to = at / 8 * 10 + 9;
             if at % 8 == 7 { write(value, from, to) } else { read(value, from, to) }
         })
         .collect();

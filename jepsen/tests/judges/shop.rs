@@ -45,7 +45,8 @@ pub(crate) struct Shop {
 
 /// Log time as text.
 pub(crate) fn instant(ms: u64) -> String {
-    let (s, ms) = (ms / 1000, ms % 1000);
+    let s = ms / 1000;
+    let ms = ms % 1000;
     format!("2026-01-01T{:02}:{:02}:{:02}.{ms:03}Z", s / 3600, s / 60 % 60, s % 60)
 }
 

@@ -130,7 +130,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_batch_waits_only_until_it_is_large_enough() {
-        let ((sender, mut queue), mut batch) = (mpsc::channel(QUEUE_MAX), Vec::new());
+        let (sender, mut queue) = mpsc::channel(QUEUE_MAX);
+        let mut batch = Vec::new();
         (1..ENOUGH).for_each(|number| sender.try_send(number).unwrap());
         assert!(fill(&mut queue, &mut batch).now_or_never().is_none());
         sender.try_send(ENOUGH).unwrap();

@@ -151,7 +151,8 @@ pub(crate) fn verdict(offsets: &[i64], voters: usize, max_ms: i64) -> Option<boo
         return None;
     }
     all.sort_unstable();
-    let (low, high) = (all[(all.len() - 1) / 2], all[all.len() / 2]);
+    let low = all[(all.len() - 1) / 2];
+    let high = all[all.len() / 2];
     if high - low > 2 * max_ms {
         return None;
     }

@@ -123,8 +123,9 @@ mod tests {
 
     #[test]
     fn a_copy_counts_while_it_is_under_way_and_as_long_as_asked_after_that() {
-        let (in_flight, scope, other) =
-            (InFlightKeys::default(), ReceiptScope([1; 32]), ReceiptScope([2; 32]));
+        let in_flight = InFlightKeys::default();
+        let scope = ReceiptScope([1; 32]);
+        let other = ReceiptScope([2; 32]);
         let mut first = in_flight.enter(scope);
         assert!(!first.is_repeat());
         assert!(in_flight.enter(scope).is_repeat());

@@ -122,7 +122,8 @@ impl Leadership {
     /// `false` if there was no such call. This check is needed because openraft does not renew an
     /// ended lease.
     pub(crate) fn has_leader_returned(&self) -> bool {
-        let (lease_ended, heard) = (*self.lease_ended.lock(), *self.heard_leader.lock());
+        let lease_ended = *self.lease_ended.lock();
+        let heard = *self.heard_leader.lock();
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
             heard > lease_ended && heard.elapsed() < self.silence_max / 2
         })

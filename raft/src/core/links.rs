@@ -60,7 +60,8 @@ impl Links {
     /// Records that a member was just heard from, and stores the health report (`vitals`) that it
     /// sent. `None` clears its previous report.
     pub(crate) fn record_contact(&self, id: u64, vitals: Option<Vitals>) {
-        let (now, mut peers) = (Instant::now(), self.peers.lock());
+        let now = Instant::now();
+        let mut peers = self.peers.lock();
         let peer = peers.entry(id).or_default();
         let unbroken = peer.heard.filter(|(_, last)| now - *last < self.silence_max);
         peer.heard = Some((unbroken.map_or(now, |(first, _)| first), now));

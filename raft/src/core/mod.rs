@@ -227,7 +227,8 @@ impl Core {
     /// Waits for the next multiple of `period` since the start. Periodic work that waits this way shares
     /// its wake-ups, which are most of what an idle node costs.
     pub(crate) async fn next_period(&self, period: Duration) {
-        let (now, period_ns) = (Instant::now(), period.as_nanos().max(1));
+        let now = Instant::now();
+        let period_ns = period.as_nanos().max(1);
         let passed = Duration::from_nanos_u128((now - self.started).as_nanos() % period_ns);
         tokio::time::sleep_until(now + period - passed).await;
     }

@@ -73,7 +73,8 @@ impl std::fmt::Debug for BackupAttachment {
 
 impl Default for ArchiveOptions {
     fn default() -> Self {
-        let (every, keep) = (Duration::from_mins(1), Duration::from_hours(14 * 24));
+        let every = Duration::from_mins(1);
+        let keep = Duration::from_hours(14 * 24);
         Self { dir: String::new(), every, keep, backlog_bytes: 4 << 30 }
     }
 }

@@ -118,7 +118,8 @@ async fn read_clocks(core: &Arc<Core>) -> Readings {
     let membership = core.leadership.metrics().borrow_watched().membership_config.clone();
     let voters: Vec<u64> = membership.voter_ids().collect();
     let others = voters.iter().filter(|id| **id != core.id());
-    let (full, slow) = (&AtomicUsize::new(0), &AtomicUsize::new(0));
+    let full = &AtomicUsize::new(0);
+    let slow = &AtomicUsize::new(0);
     let asked = join_all(others.filter_map(|id| Some((id, membership.get_node(id)?))).map(
         |(id, node)| async move {
             let control = core.pool.control(*id, node);

@@ -22,8 +22,10 @@ pub(crate) async fn run(core: Arc<Core>) {
     // The first round does not create the reserve, because startup needs the disk's bandwidth.
     let mut has_started = false;
     loop {
-        let (disk, dir) = (Arc::clone(&core.options.disk), core.options.data_dir.clone());
-        let (enough, state) = (core.disk_space.low_bytes, core.state.clone());
+        let disk = Arc::clone(&core.options.disk);
+        let dir = core.options.data_dir.clone();
+        let enough = core.disk_space.low_bytes;
+        let state = core.state.clone();
         let measured = files::spawn_blocking(move || {
             let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
             // Creates the reserve only if that leaves the free space above the low mark.
@@ -53,7 +55,8 @@ fn record_free_bytes(core: &Core, free_bytes: u64) {
     if !core.disk_space.measure(free_bytes) {
         return;
     }
-    let (free_mib, low_mib) = (free_bytes >> 20, core.disk_space.low_bytes >> 20);
+    let free_mib = free_bytes >> 20;
+    let low_mib = core.disk_space.low_bytes >> 20;
     if core.disk_space.is_low() {
         tracing::warn!(
             free_mib,

@@ -63,7 +63,8 @@ impl Entry {
         let Some((mut head, rest)) = bytes.split_at_checked(HEAD_BYTES) else {
             return Err(error("cut short"));
         };
-        let (_, kind) = (head.get_u8(), head.get_u8());
+        let _ = head.get_u8();
+        let kind = head.get_u8();
         let leader_id = LeaderId { term: head.get_u64_le(), node_id: head.get_u64_le() };
         let log_id = LogId { leader_id, index: head.get_u64_le() };
         let payload = match kind {

@@ -63,7 +63,8 @@ async fn record_failure(core: &Core) -> bool {
 /// Records the damage that made a start fail, if the node may repair it, and then returns
 /// [`StartError::RepairDue`]. Otherwise returns `error` unchanged.
 pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> StartError {
-    let (disk, path) = (&*options.disk, &options.data_dir);
+    let disk = &*options.disk;
+    let path = &options.data_dir;
     let has_wrong_checksum = dir::has_wrong_checksum(disk, path);
     let identity = dir::read_identity(disk, path).ok().filter(|_| !has_wrong_checksum);
     let code = match &error {
@@ -110,7 +111,8 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
 /// Records a repair if the disk still cannot read one of the node's files, because no restart would
 /// help then. Returns `false` after any other I/O error, such as a full disk.
 async fn after_io_error(options: &Options, roster: Roster, now_ms: i64) -> bool {
-    let (disk, path) = (options.disk.clone(), options.data_dir.clone());
+    let disk = options.disk.clone();
+    let path = options.data_dir.clone();
     let search = files::spawn_blocking(move || bad_blocks::find(&*disk, &path));
     let Ok(Ok(Some(Error::Io { path, source }))) =
         tokio::time::timeout(BAD_BLOCK_SEARCH_TIME, search).await

@@ -26,7 +26,8 @@ pub(crate) async fn report(core: Arc<Core>) {
             continue;
         }
         for (id, address) in core.membership().nodes().filter(|(id, _)| **id != core.id()) {
-            let (control, limit) = (core.pool.control(*id, address), core.options.rpc_timeout);
+            let control = core.pool.control(*id, address);
+            let limit = core.options.rpc_timeout;
             core.pool.spawn(async move { control.call(Request::Position(position), limit).await });
         }
     }

@@ -34,7 +34,8 @@ const COPYING: &str = "it is copying the shop's data for its repair";
 /// Continues a recorded repair before the node opens its files, and changes `options` so that it
 /// joins. Waits for as long as there is no majority. Returns the record that still applies, if any.
 pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>, StartError> {
-    let (disk, path) = (options.disk.clone(), options.data_dir.clone());
+    let disk = options.disk.clone();
+    let path = options.data_dir.clone();
     let Some(mut record) = DamageRecord::read(&*disk, &path)? else { return Ok(None) };
     if record.name != options.name {
         let detail = format!("it belongs to node {}, not {}", record.name, options.name);
@@ -204,7 +205,8 @@ async fn wait_for(
 
 /// Returns the last committed entry according to the node's own log, or `None` if that cannot be read.
 async fn committed_mark(options: &Options) -> Option<LogId> {
-    let (disk, path) = (options.disk.clone(), options.data_dir.clone());
+    let disk = options.disk.clone();
+    let path = options.data_dir.clone();
     let read = move || codec::decode(LogFiles::open(&*disk, &path).ok()?.committed()?).ok();
     files::spawn_blocking(read).await.ok()?
 }

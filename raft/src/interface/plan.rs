@@ -106,7 +106,8 @@ impl ClusterStatus {
             }
             _ => {}
         }
-        let (before, after) = (self.quorum(), self.count(Some(change)));
+        let before = self.quorum();
+        let after = self.count(Some(change));
         let is_harmless = match change {
             MembershipChange::Undrain(_) => true,
             // Draining a voter is checked even if it is drained already, because success means that

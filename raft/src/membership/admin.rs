@@ -451,7 +451,8 @@ async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
     let Some(report) = report::of_member(core, id).await else {
         return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
     };
-    let (seen, topology) = (core.membership(), core.links.topology(core.id()));
+    let seen = core.membership();
+    let topology = core.links.topology(core.id());
     if !topology.has_majority(id, seen.membership().get_joint_config()) {
         Some(format!("member {id} lacks sound links to a majority; `firstcome doctor` says which"))
     } else if report.is_drained {

@@ -168,7 +168,9 @@ pub(crate) async fn initialize(
 async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
     let mut round: u32 = 0;
     loop {
-        let (mut missing, mut known, mut incompatible) = (Vec::new(), None, Vec::new());
+        let mut missing = Vec::new();
+        let mut known = None;
+        let mut incompatible = Vec::new();
         for (_, peer) in other_founders(options) {
             match contact(options, peer, &BootstrapRequest::Probe).await {
                 Ok(BootstrapReply::Vacant { bootstrap: true, .. }) => {}

@@ -91,7 +91,8 @@ async fn original(core: &Core) -> Option<String> {
     // A snapshot of a running machine copies its memory too, so a nonce is never used twice.
     let nonce = uuid::Uuid::new_v4().as_u64_pair().1;
     core.health.set_probe_nonce(nonce);
-    let (keys, limit) = (&core.options.peer_keys, core.options.connect_timeout);
+    let keys = &core.options.peer_keys;
+    let limit = core.options.connect_timeout;
     let call = bootstrap::call(address, (keys, nonce), limit, &BootstrapRequest::Probe);
     let (BootstrapReply::Taken { cluster_uuid, node_id, .. }, _) = call.await.ok()? else {
         return None;

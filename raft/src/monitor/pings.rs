@@ -27,7 +27,8 @@ static PADDING: [u8; 9000] = [0; 9000];
 /// Runs forever, and keeps one task for each other member that pings and probes the link to it.
 /// Forgets the links to former members.
 pub(crate) async fn run(core: Arc<Core>) {
-    let (mut watched, mut tasks) = (BTreeSet::from([core.id()]), JoinSet::new());
+    let mut watched = BTreeSet::from([core.id()]);
+    let mut tasks = JoinSet::new();
     loop {
         while let Some(Ok(id)) = tasks.try_join_next() {
             watched.remove(&id);
@@ -36,7 +37,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         for (&id, _) in seen.nodes().filter(|(id, _)| watched.insert(**id)) {
             let core = Arc::clone(&core);
             tasks.spawn(async move {
-                let (control, forward) = (PingChannel::Control, PingChannel::Forward);
+                let control = PingChannel::Control;
+                let forward = PingChannel::Forward;
                 tokio::join!(
                     watch(&core, id, control),
                     watch(&core, id, forward),
@@ -77,7 +79,8 @@ async fn watch(core: &Core, id: u64, channel: PingChannel) -> Option<()> {
 /// result. Records nothing while ordinary pings fail too, because `watch` reports that. Returns
 /// when the member leaves the cluster.
 async fn probe(core: &Core, id: u64) -> Option<()> {
-    let (brief, patience) = (core.options.rpc_timeout, core.options.patience());
+    let brief = core.options.rpc_timeout;
+    let patience = core.options.patience();
     loop {
         core.next_period(PROBE_PERIOD).await;
         let address = core.leadership.address(id)?;

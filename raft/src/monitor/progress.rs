@@ -21,7 +21,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let progress = &core.progress;
     loop {
         core.next_period(PERIOD).await;
-        let (seen, topology) = (core.membership(), core.links.topology(core.id()));
+        let seen = core.membership();
+        let topology = core.links.topology(core.id());
         let halves = seen.membership().get_joint_config();
         core.leadership.set_connected(topology.has_majority(core.id(), halves));
         // A leader is also unready for a moment after its election, so its links must confirm it.

@@ -197,7 +197,8 @@ pub(crate) async fn settled(core: &Core) -> Result<ClusterStatus, Failure> {
 /// member is queried.
 pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let seen = core.membership();
-    let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
+    let leader_id = core.leadership.leader();
+    let revision = core.applied.get();
     let term = core.leadership.metrics().borrow_watched().current_term;
     let reports = join_all(seen.nodes().map(|(id, _)| async move {
         if is_local && *id != core.id() { None } else { of_member(core, *id).await }

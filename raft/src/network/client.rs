@@ -155,7 +155,8 @@ impl PeerNetwork {
         );
         let head = SnapshotHeader { vote: (&vote).into(), meta };
         refuse_later_snapshot(&head)?;
-        let (name, address) = (&self.node.name, &self.node.peer);
+        let name = &self.node.name;
+        let address = &self.node.peer;
         let opened = self.dialer.open(self.target, name, address, Channel::Snapshot).await;
         let (mut reader, mut writer) = opened?;
         // A follower may drop its uncommitted entries before the snapshot takes their place.
@@ -234,9 +235,12 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             {
                 return Ok(stream::iter([result]).boxed());
             }
-            let (vote, target, memory) = (first.vote, self.target, self.dialer.memory.clone());
+            let vote = first.vote;
+            let target = self.target;
+            let memory = self.dialer.memory.clone();
             let input = stream::iter([first]).chain(input);
-            let (name, peer) = (&self.node.name, &self.node.peer);
+            let name = &self.node.name;
+            let peer = &self.node.peer;
             let connection = match self.pipeline.idle.take() {
                 Some(idle) => Ok(idle),
                 None => self.dialer.open(self.target, name, peer, Channel::Append).await,

@@ -155,7 +155,8 @@ impl<T: Item> Frame for Vec<(u64, T)> {
             if body.len() < ITEM_HEAD_BYTES {
                 return Err(error("cut short"));
             }
-            let (id, kind) = (body.get_u64_le(), body.get_u8());
+            let id = body.get_u64_le();
+            let kind = body.get_u8();
             let bytes = take_with_length(&mut body)?;
             let item = match kind {
                 VALUE => codec::decode(&bytes)?,

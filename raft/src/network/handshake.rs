@@ -108,7 +108,8 @@ impl<T: Serialize + DeserializeOwned> Frame for Handshake<T> {
         if body.len() < 5 {
             return Err(error("cut short"));
         }
-        let (oldest, newest) = (body.get_u16_le(), body.get_u16_le());
+        let oldest = body.get_u16_le();
+        let newest = body.get_u16_le();
         let length = usize::from(body.get_u8());
         if oldest > newest || body.len() < length {
             return Err(error("not a release"));

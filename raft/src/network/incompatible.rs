@@ -81,7 +81,8 @@ impl IncompatiblePeers {
         let first = among.first().filter(|_| among.len() * 2 > voters.len()).copied().cloned();
         let has_other_key = matches!(first, Some(Incompatibility::Key(_)));
         self.0.has_other_key.store(has_other_key, Ordering::Relaxed);
-        let (count, voters) = (among.len(), voters.len());
+        let count = among.len();
+        let voters = voters.len();
         first.map(|first| {
             let why = format!("{count} of {voters} voters cannot talk to it, because {first}");
             (first, why)

@@ -40,7 +40,8 @@ pub(super) async fn serve(
     key: [u8; 32],
     requests: &mpsc::Sender<JoinCall>,
 ) -> io::Result<()> {
-    let (mut text, from) = (String::new(), stream.get_ref().0.peer_addr()?.ip().to_canonical());
+    let mut text = String::new();
+    let from = stream.get_ref().0.peer_addr()?.ip().to_canonical();
     let mut reader = BufReader::new((&mut stream).take(REQUEST_BYTES_MAX));
     timeout(REQUEST_TIME, reader.read_line(&mut text)).await??;
     let (reply, replied) = oneshot::channel();

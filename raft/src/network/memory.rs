@@ -89,7 +89,8 @@ impl PeerMemory {
         for id in &remembered.leader_starts {
             applied.history.add_start(id.into_raft());
         }
-        let (remembered, has_withdrawn) = (Mutex::new(remembered), AtomicBool::new(false));
+        let remembered = Mutex::new(remembered);
+        let has_withdrawn = AtomicBool::new(false);
         Self {
             log,
             state,
@@ -215,7 +216,8 @@ impl PeerMemory {
     /// Describes the term, checkpoint or entry that a member remembers of this node, but that this
     /// node does not have. Returns `None` if nothing is missing.
     fn loss(&self, told: &Recollection) -> Option<String> {
-        let (own, Position { term, checkpoint }) = (self.own_position(), told.reported);
+        let own = self.own_position();
+        let Position { term, checkpoint } = told.reported;
         if (own.term < term || own.checkpoint < checkpoint) && !armed(Bug::RollbackUnnoticed) {
             return Some(format!(
                 "it had revision {checkpoint} in term {term}, and has {} in term {}",

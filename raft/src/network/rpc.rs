@@ -136,8 +136,10 @@ impl ConnectionTask {
             }
             Ok::<(), io::Error>(())
         };
-        let (queue, waiting) = (&mut self.queue, &mut self.waiting);
-        let (protocol, silence_max) = (reader.protocol, self.dialer.silence_max);
+        let queue = &mut self.queue;
+        let waiting = &mut self.waiting;
+        let protocol = reader.protocol;
+        let silence_max = self.dialer.silence_max;
         let exchanging = async move {
             let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
             frames.try_send(batch(first, queue, waiting, next_id, protocol)).map_err(|_| gone())?;

@@ -202,7 +202,8 @@ async fn send_through_narrow_link(entries: u64, bytes: usize) {
             Entry::new(id, Payload::Normal(Proposal { now: 0, command }))
         })
         .collect();
-    let (mut arrived, mut attempts) = (0, 0);
+    let mut arrived = 0;
+    let mut attempts = 0;
     while arrived < entries.len() {
         assert!(attempts < 10, "{arrived} entries arrived");
         attempts += 1;
@@ -457,7 +458,8 @@ async fn a_snapshot_of_a_later_release_ends_the_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_snapshot_is_discarded() {
     firstcome_fault::install_for_prove();
-    let (folder, address) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let folder = tempfile::tempdir().unwrap();
+    let address = stub::own_address();
     let node = Node::start(stub::options(&folder, &address), Idle).await.unwrap();
     node.core.wait_index(1, DEADLINE).await.unwrap();
     let dialer = dialer(node.core.identity.cluster_uuid.clone());

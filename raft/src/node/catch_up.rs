@@ -50,7 +50,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_append_waits_until_the_backlog_is_small_but_never_for_long() {
-        let (mut backlog, applied) = (Backlog::default(), AppliedIndex::default());
+        let mut backlog = Backlog::default();
+        let applied = AppliedIndex::default();
         for last in 1..=4 {
             assert!(backlog.admit(&applied, last, 1 << 20).now_or_never().is_some());
         }

@@ -29,7 +29,8 @@ impl Node {
 
     /// Deletes the record of a finished repair. Waits for the disk.
     pub fn close_repair(&self) -> Result<(), Error> {
-        let (mut repair, options) = (self.core.health.repair.lock(), &self.core.options);
+        let mut repair = self.core.health.repair.lock();
+        let options = &self.core.options;
         // After a failure, the record may be about new damage.
         if repair.is_some() && self.core.fatal.first().is_none() {
             DamageRecord::remove(&*options.disk, &options.data_dir)?;

@@ -40,7 +40,8 @@ impl Node {
     /// or none of them is a command.
     pub async fn differs_from_log_file(&self, name: FileName) -> io::Result<Option<bool>> {
         self.on_disk_thread(move |core| {
-            let (first, last) = (*name.revisions.start(), *name.revisions.end());
+            let first = *name.revisions.start();
+            let last = *name.revisions.end();
             let entries = core.log.read(first..last.saturating_add(1), 2 * BATCH_BYTES_MAX)?;
             if !entries.iter().map(|it| it.index).eq(name.revisions) {
                 return Ok(None);
@@ -58,14 +59,16 @@ impl Node {
         bytes: Vec<u8>,
     ) -> io::Result<Vec<(Stamp, Action)>> {
         self.on_disk_thread(move |core| {
-            let (path, of) = (name.to_string(), history(&core.identity.cluster_uuid, incarnation));
+            let path = name.to_string();
+            let of = history(&core.identity.cluster_uuid, incarnation);
             let batch = Batch::decode((Path::new(&path), &name), &of, &bytes, core.cipher.get())?;
-            let (mut commands, counters) = (Vec::new(), Counters::default());
+            let mut commands = Vec::new();
+            let counters = Counters::default();
             for entry in offline::decode(batch.entries)? {
                 let Payload::Normal(proposal) = entry.payload else { continue };
                 let command = command::decode(&proposal.command, &counters).map_err(undecodable)?;
-                let (revision, now) =
-                    (Revision::new(entry.log_id.index), Millis::new(proposal.now));
+                let revision = Revision::new(entry.log_id.index);
+                let now = Millis::new(proposal.now);
                 commands.push((Stamp { revision, now }, command.action));
             }
             Ok(commands)

@@ -146,7 +146,8 @@ impl Node {
                 removed = repair::watch_joining(&options, damage.as_ref()) => return Err(removed),
             }
         } else {
-            let (disk, pages) = (Arc::clone(&options.disk), &options.starting.pages);
+            let disk = Arc::clone(&options.disk);
+            let pages = &options.starting.pages;
             DataDir::open_lazy(disk, &options.data_dir, pages, options.verify)?
         };
         let identity = check_identity(&dir, &options)?;
@@ -336,12 +337,14 @@ impl Node {
     /// Registers the handlers through which a fault-injection build's control socket forces an
     /// election or a snapshot. They fail once the node is gone.
     fn register_fault_triggers(&self) {
-        let (runtime, core) = (Handle::current(), Arc::downgrade(&self.core));
+        let runtime = Handle::current();
+        let core = Arc::downgrade(&self.core);
         let node = move || {
             let core = core.upgrade().ok_or("the node has ended")?;
             Ok::<_, String>(Self { core, tasks: Arc::default() })
         };
-        let (handle, found) = (runtime.clone(), node.clone());
+        let handle = runtime.clone();
+        let found = node.clone();
         firstcome_fault::on_trigger(Trigger::Elect, move || {
             let elected = handle.block_on(found()?.core.raft.trigger().elect(false));
             elected.map_err(|error| error.to_string())
@@ -702,7 +705,8 @@ impl Node {
         if let Err(error) = positions::save(core).await {
             tracing::warn!(%error, "cannot save what this node knows of the other members");
         }
-        let (state, log) = (core.state.clone(), core.log.clone());
+        let state = core.state.clone();
+        let log = core.log.clone();
         let closed = files::spawn_blocking(move || {
             let closed = state.close();
             log.close();

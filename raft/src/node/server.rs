@@ -347,7 +347,8 @@ fn dispatch_requests(
             commands.push((id, command));
             continue;
         }
-        let (core, responses) = (Arc::clone(core), responses.clone());
+        let core = Arc::clone(core);
+        let responses = responses.clone();
         tokio::spawn(async move {
             let response = handle_request(&core, from, request).await;
             drop(responses.send((id, response)));
@@ -356,7 +357,8 @@ fn dispatch_requests(
     if commands.is_empty() {
         return;
     }
-    let (core, responses) = (Arc::clone(core), responses.clone());
+    let core = Arc::clone(core);
+    let responses = responses.clone();
     tokio::spawn(async move {
         for (id, command) in commands {
             let responses = responses.clone();
@@ -421,7 +423,8 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             }
         }
         Request::Transfer(r) => {
-            let (from, last) = (r.from.into_raft(), raft_log_id(r.last));
+            let from = r.from.into_raft();
+            let last = raft_log_id(r.last);
             core.leadership.record_transfer(from.leader_id.term);
             let request = TransferLeaderRequest::new(from, r.to, last);
             match core.raft.handle_transfer_leader(request).await {

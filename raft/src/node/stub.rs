@@ -35,7 +35,8 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 /// that neither other tests nor outgoing connections take it.
 pub(crate) fn own_address() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(1);
-    let (pid, n) = (std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
+    let pid = std::process::id();
+    let n = NEXT.fetch_add(1, Ordering::Relaxed);
     format!("127.{}.{}.{n}:7000", 1 + (pid >> 8) % 250, pid & 0xff)
 }
 

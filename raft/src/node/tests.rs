@@ -399,8 +399,10 @@ async fn a_node_whose_hash_differs_from_the_majority_stops() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_stop_until_a_state_hash_has_a_majority() {
-    let (folder, own) = (tempfile::tempdir().unwrap(), stub::own_address());
-    let (mut options, listener) = (stub::options(&folder, &own), stub::listener().await);
+    let folder = tempfile::tempdir().unwrap();
+    let own = stub::own_address();
+    let mut options = stub::options(&folder, &own);
+    let listener = stub::listener().await;
     options.peers = vec![peer("n1", &own), peer("odd", &listener.address())];
     tokio::spawn(stub::run("odd", listener));
     let node = Node::start(options, Idle).await.unwrap();
@@ -451,7 +453,8 @@ impl Lagging {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn answers_to_appends_from_before_a_read_do_not_confirm_it() {
     let mut listener = stub::listener().await;
-    let (folder, own) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let folder = tempfile::tempdir().unwrap();
+    let own = stub::own_address();
     let mut options = stub::options(&folder, &own);
     options.peers = vec![peer("n1", &own), peer("n2", &listener.address())];
     options.rpc_timeout = DEADLINE;

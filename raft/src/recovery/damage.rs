@@ -52,7 +52,8 @@ pub fn why_refused(dir: &Inspection) -> Option<String> {
         }
         Ok(_) => {}
     }
-    let (log, last) = (dir.log().ok()?, meta_of(&dir.applied()).ok()?.last);
+    let log = dir.log().ok()?;
+    let last = meta_of(&dir.applied()).ok()?.last;
     files::mismatch(log.purged.as_ref(), log.vote.as_deref(), last).map(str::to_owned)
 }
 

@@ -41,7 +41,8 @@ pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options.archive;
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
-    let (started, started_at) = (Instant::now(), Millis::new(core.clock.wall()));
+    let started = Instant::now();
+    let started_at = Millis::new(core.clock.wall());
     loop {
         // The earlier of two clocks, so that one jump does not empty the archive.
         let now = started_at.plus(ms(started.elapsed())).min(core.state.applied().now);
@@ -100,10 +101,12 @@ fn catch_up(core: &Core) -> Result<(), Error> {
         let (Some(first), Some(last)) = (batch.entries.first(), batch.entries.last()) else {
             return Ok(());
         };
-        let (first, last) = (first.index, last.index);
+        let first = first.index;
+        let last = last.index;
         writer.write(&batch, source.applied.now, source.encryption.as_ref())?;
         if archived.is_some() && first > next {
-            let (from, to) = (next, first - 1);
+            let from = next;
+            let to = first - 1;
             tracing::warn!(from, to, "the archive of this node has a gap: take a backup now");
             core.log_archive.count_gap();
         }

@@ -73,7 +73,8 @@ fn find(
     is_wanted: fn(&Action) -> bool,
     unreadable: &mut Vec<Error>,
 ) -> BTreeMap<u64, Action> {
-    let (mut found, counters) = (BTreeMap::new(), Counters::default());
+    let mut found = BTreeMap::new();
+    let counters = Counters::default();
     for batch in entries(archive, from) {
         let searched = batch.and_then(|batch| {
             for entry in batch {

@@ -70,7 +70,8 @@ impl OfflineNode {
     /// not its log, and returns it opened.
     pub(crate) fn copy_to(&self, path: &Path) -> Result<Self, Error> {
         let copy = Self::open(DataDir::create(path, self.dir.identity())?)?;
-        let (mut rows, mut writer) = (self.state.snapshot()?, copy.state.receive()?);
+        let mut rows = self.state.snapshot()?;
+        let mut writer = copy.state.receive()?;
         while let Some(chunk) = rows.next_chunk()? {
             writer.write_chunk(&chunk)?;
         }
@@ -94,7 +95,8 @@ impl OfflineNode {
     pub(crate) fn replay(&self, entries: &[Entry]) -> Result<Vec<Decided>, Error> {
         let mut decided = Vec::new();
         let mut meta = meta_of(&self.state.applied())?;
-        let (mut committed, counters) = (Vec::new(), Counters::default());
+        let mut committed = Vec::new();
+        let counters = Counters::default();
         for (entry, index) in entries.iter().zip(self.next_revision()..) {
             if entry.log_id.index != index {
                 let detail = format!("entry {index} is missing");
@@ -145,7 +147,8 @@ impl OfflineNode {
         own: &Peer,
         mut follow_up: impl FnMut(&ReadView) -> Vec<Command>,
     ) -> Result<(), Error> {
-        let (identity, meta) = (self.dir.identity().clone(), meta_of(&self.state.applied())?);
+        let identity = self.dir.identity().clone();
+        let meta = meta_of(&self.state.applied())?;
         let node_id = identity.node_id;
         let wall_ms = u64::try_from(clock::wall_ms()).unwrap_or_default();
         let leader_id = types::LeaderId { term: meta.last.map_or(0, LogId::term) + 1, node_id };

@@ -149,7 +149,8 @@ pub(crate) async fn catch_up(core: &Core) {
         let mut inventory = archive.inventory.lock();
         inventory.checked = inventory.checked.max(last.number);
     }
-    let (missing, mut sources) = (archive.inventory.lock().missing.clone(), others(core));
+    let missing = archive.inventory.lock().missing.clone();
+    let mut sources = others(core);
     for id in missing {
         if let Some(packed) = fetch(core, id, &mut sources).await
             && !store(core, id, packed).await

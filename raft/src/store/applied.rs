@@ -101,7 +101,8 @@ mod tests {
             let applied = Arc::clone(&applied);
             tokio::spawn(async move { applied.reached(index).await })
         };
-        let (near, far) = (wait(7), wait(9));
+        let near = wait(7);
+        let far = wait(9);
         while applied.waiting() < 2 {
             tokio::task::yield_now().await;
         }

@@ -231,7 +231,8 @@ mod tests {
     async fn ends_with(entry: &'static [u8]) -> (i32, String) {
         let folder = tempfile::tempdir().unwrap();
         let log = log(&folder);
-        let (fatal, bytes) = (FatalErrorSlot::default(), Bytes::from_static(entry));
+        let fatal = FatalErrorSlot::default();
+        let bytes = Bytes::from_static(entry);
         log.append(vec![Entry { index: 0, bytes }], Box::new(|_| ()));
         let mut store = LogStore::new(log, fatal.clone(), Arc::default());
         assert!(store.try_get_log_entries(0..1).await.is_err());

@@ -73,7 +73,8 @@ impl Stages {
         if since > 0 {
             self.queued.observe(Duration::from_micros(self.now_us().saturating_sub(since)));
         }
-        let (at, logged) = (Instant::now(), self.logged.clone());
+        let at = Instant::now();
+        let logged = self.logged.clone();
         let mut batches = self.batches.lock();
         // Drops batches that another leader has overwritten.
         while batches.back().is_some_and(|(index, _)| *index >= last) {

@@ -75,10 +75,12 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Writes the current time to disk as the last contact with a quorum. Skips this if the application
 /// would do nothing after an outage.
 async fn save(core: &Arc<Core>) -> Result<(), ()> {
-    let (ever, now) = (Millis::new(0), core.clock.now());
+    let ever = Millis::new(0);
+    let now = core.clock.now();
     let matters = core.read(|rows| core.application.after_outage(rows, ever, now).is_some());
     if matters.map_err(drop)? {
-        let (core, at) = (Arc::clone(core), Millis::new(core.clock.wall()));
+        let at = Millis::new(core.clock.wall());
+        let core = Arc::clone(core);
         files::spawn_blocking(move || core.outage.file.write(at)).await.map_err(drop)?;
     }
     Ok(())

@@ -284,7 +284,8 @@ pub(crate) fn revision(node: &Node) -> Revision {
 
 /// A metric without labels, as monitoring gets it.
 pub(crate) fn metric(node: &Node, name: &str) -> u64 {
-    let (mut registry, mut text) = (Registry::default(), String::new());
+    let mut registry = Registry::default();
+    let mut text = String::new();
     node.register_metrics(&mut registry);
     prometheus_text::encode(&mut text, &registry).expect("a string");
     let value = text.lines().find_map(|line| line.strip_prefix(&format!("{name} ")));

@@ -21,7 +21,8 @@ const AGE_MAX: Duration = Duration::from_millis(200);
 async fn refused_early(cluster: &Cluster, at: usize, buyer: &mut u128) {
     eventually("an early refusal", || {
         *buyer += 1;
-        let (node, ask) = (cluster.node(at), order(*buyer));
+        let node = cluster.node(at);
+        let ask = order(*buyer);
         async move { node.propose(ask).await.ok().filter(|reply| reply.early) }
     })
     .await;
@@ -54,7 +55,8 @@ async fn what_does_not_exist_is_not_ordered_through_the_log() {
         let mut buyer = 1000 * (1 + at as u128);
         let reply = eventually("an early refusal", || {
             buyer += 1;
-            let (node, ask) = (cluster.node(at), order(buyer));
+            let node = cluster.node(at);
+            let ask = order(buyer);
             async move { node.propose(ask).await.ok().filter(|reply| reply.early) }
         })
         .await;
@@ -68,7 +70,8 @@ async fn what_was_just_created_is_never_not_found() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1).await;
     let leader = cluster.leader().await;
-    let (creator, buyer) = (cluster.node(leader), cluster.node((leader + 1) % 3));
+    let creator = cluster.node(leader);
+    let buyer = cluster.node((leader + 1) % 3);
     for n in 1..50u128 {
         // The buyer's node has fresh rows, in which the sale is missing.
         buyer.linearize().await.expect("a leader");

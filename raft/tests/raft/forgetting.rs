@@ -270,7 +270,8 @@ async fn a_leader_sends_a_snapshot_in_place_of_damaged_old_entries() {
     cluster.assert_equal_hashes().await;
     let logs = [a, b].map(|at| cluster.data_dir(at).join("log.00000001"));
     for log in &logs {
-        let (bytes, key) = (fs::read(log).unwrap(), order(5).receipt.unwrap().fingerprint);
+        let bytes = fs::read(log).unwrap();
+        let key = order(5).receipt.unwrap().fingerprint;
         let at = bytes.windows(key.len()).position(|part| part == key).unwrap();
         fs::File::options().write(true).open(log).unwrap().write_all_at(&[1], at as u64).unwrap();
     }

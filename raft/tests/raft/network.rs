@@ -43,7 +43,8 @@ async fn until_link(asked: &Node, from: &Node, to: &Node, state: LinkState) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_that_cannot_be_called_gives_way() {
     let (cluster, leader, others) = selling().await;
-    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    let old = cluster.node(leader);
+    let other = cluster.node(others[0]);
     relay::set(&cluster, &others, &[leader], Some(Fault::Silent));
 
     assert!(is_order(&other.propose(order(1)).await));
@@ -62,7 +63,8 @@ async fn a_leader_that_cannot_be_called_gives_way() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_that_cannot_be_called_gives_way_while_it_keeps_selling() {
     let (cluster, leader, others) = selling().await;
-    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    let old = cluster.node(leader);
+    let other = cluster.node(others[0]);
     let busy = old.clone();
     let buyer = async |first: u128| {
         for n in first.. {
@@ -86,7 +88,8 @@ async fn a_leader_that_cannot_be_called_gives_way_while_it_keeps_selling() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_whose_large_packets_are_lost_gives_way_despite_its_longer_log() {
     let (cluster, leader, others) = selling().await;
-    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    let old = cluster.node(leader);
+    let other = cluster.node(others[0]);
     relay::set(&cluster, &[leader], &others, Some(Fault::DropsLargePackets));
     relay::set(&cluster, &others, &[leader], Some(Fault::DropsLargePackets));
 

@@ -54,7 +54,8 @@ async fn listen(address: String, link: (String, String)) {
     while let Ok((caller, _)) = listener.accept().await {
         let Ok(callee) = TcpStream::connect(&link.1).await else { continue };
         caller.set_nodelay(true).and(callee.set_nodelay(true)).expect("a socket");
-        let ((a_in, a_out), (b_in, b_out)) = (caller.into_split(), callee.into_split());
+        let (a_in, a_out) = caller.into_split();
+        let (b_in, b_out) = callee.into_split();
         tokio::spawn(pass(a_in, b_out, link.clone()));
         tokio::spawn(pass(b_in, a_out, link.clone()));
     }

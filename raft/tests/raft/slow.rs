@@ -96,7 +96,8 @@ async fn a_busy_leader_keeps_followers_with_slow_disks() {
     // Orders arrive all the time, so the disks of the followers always have something to write.
     let is_over = AtomicBool::new(false);
     let buying = join_all((0..20).map(|buyer| {
-        let (node, is_over) = (node.clone(), &is_over);
+        let node = node.clone();
+        let is_over = &is_over;
         async move {
             let mut bought = 0;
             tokio::time::sleep(Duration::from_millis(50 * buyer)).await;

@@ -48,7 +48,8 @@ impl Pending {
 
     fn write_to(&self, file: &dyn DiskFile) -> io::Result<()> {
         let mut writes = self.writes.iter().peekable();
-        let (mut run, mut unsynced) = (Vec::new(), 0);
+        let mut run = Vec::new();
+        let mut unsynced = 0;
         while let Some(&(&start, _)) = writes.peek() {
             run.clear();
             while run.len() < RUN_BYTES
@@ -154,7 +155,8 @@ mod tests {
         fn it_behaves_like_the_file_itself(
             steps in prop::collection::vec((0..12u8, 0..60usize, 1..12usize), 0..200),
         ) {
-            let ((disk, backend), mut model) = (backend(256), vec![0; 256]);
+            let (disk, backend) = backend(256);
+            let mut model = vec![0; 256];
             for (byte, (step, place, len)) in (1..).zip(steps) {
                 let at = place * 4;
                 let mut bytes = vec![byte; len];

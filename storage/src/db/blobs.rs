@@ -130,7 +130,8 @@ impl BlobFile {
         table: TableId,
         rows: impl Iterator<Item = (Key, Option<&'a Bytes>)>,
     ) -> Result<Vec<(Key, Option<Bytes>)>, Error> {
-        let (mut named, mut blobs) = (Vec::new(), Vec::new());
+        let mut named = Vec::new();
+        let mut blobs = Vec::new();
         for (key, row) in rows {
             let blob = row.map(|row| (name(table, key.as_slice(), row), &row[..]));
             self.wants_sweep.fetch_or(blob.is_none(), Ordering::SeqCst);
@@ -170,7 +171,8 @@ impl BlobFile {
 
     fn create(&self) -> Result<Database, Error> {
         let LockedDir { disk, path: folder, state_identity, .. } = &*self.locked;
-        let (new, failed) = (folder.join(BLOBS_FILE_NEW), |error| Error::io(&self.path, error));
+        let new = folder.join(BLOBS_FILE_NEW);
+        let failed = |error| Error::io(&self.path, error);
         let handle = disk.create(&new).map_err(failed)?;
         let db = file::create(handle, &self.path, CACHE_BYTES, state_identity)?;
         disk.rename(&new, &self.path).and_then(|()| disk.sync_dir(folder)).map_err(failed)?;

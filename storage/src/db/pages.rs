@@ -82,7 +82,8 @@ impl Layout {
     /// Returns the byte range of a page in the file. It may lie past the end of a damaged file.
     pub(super) fn place(self, page: &Page) -> Range<u64> {
         const TWENTY_BITS: u64 = (1 << 20) - 1;
-        let (order, region) = (page.number >> 59, (page.number >> 20) & TWENTY_BITS);
+        let order = page.number >> 59;
+        let region = (page.number >> 20) & TWENTY_BITS;
         let index = page.number & (TWENTY_BITS >> order);
         let region_start = 1 + region * (self.region_header_pages + self.region_data_pages);
         let first = region_start + self.region_header_pages + (index << order);
@@ -115,7 +116,8 @@ impl Page {
     /// 8-byte header, the children's checksums, their numbers, the ends of the keys, and the keys.
     fn branch(&self, bytes: &[u8], keys: usize) -> Option<Vec<Self>> {
         let children = keys + 1;
-        let (numbers, ends) = (8 + 16 * children, 8 + 24 * children);
+        let numbers = 8 + 16 * children;
+        let ends = 8 + 24 * children;
         self.matches(bytes, end_of(bytes, self.tree.key_bytes, ends, ends, keys)?)?;
         let child = |at: usize| {
             let number = u64::from_le_bytes(array(bytes, numbers + 8 * at)?);

@@ -127,7 +127,8 @@ pub(crate) fn load_meta(db: &Database, path: &Path) -> Result<StateMeta, Error> 
 /// Refuses rows of a feature level or of a table that this release does not know.
 pub(crate) fn check_known(meta: &StateMeta, path: &Path) -> Result<(), Error> {
     let StateMeta { release, level, counts, .. } = meta;
-    let (own, known) = (RELEASE, Level::KNOWN.0);
+    let own = RELEASE;
+    let known = Level::KNOWN.0;
     let foreign = |detail| Err(Error::Foreign { path: path.to_owned(), detail });
     if *level > known {
         return foreign(format!(

@@ -76,7 +76,8 @@ static ALL: [Table; COUNT] = {
 /// Maps a table's number to its position in [`ALL`]. Every read and write of a row uses it.
 static POSITIONS: [Option<u8>; 2000] = {
     assert!(COUNT < u8::MAX as usize);
-    let (mut positions, mut at) = ([None; 2000], 0_u8);
+    let mut positions = [None; 2000];
+    let mut at = 0_u8;
     while (at as usize) < COUNT {
         positions[ALL[at as usize].id.0 as usize] = Some(at);
         at += 1;

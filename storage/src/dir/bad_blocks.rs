@@ -22,7 +22,8 @@ pub fn find(disk: &dyn Disk, dir: &Path) -> Option<Error> {
 
 fn read_through(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     let file = disk.open_read_only(path)?;
-    let (len, mut bytes) = (file.len()?, Vec::new());
+    let len = file.len()?;
+    let mut bytes = Vec::new();
     let mut at = 0;
     while at < len {
         bytes.resize(usize::try_from(READ_BYTES.min(len - at)).map_err(io::Error::other)?, 0);

@@ -140,7 +140,8 @@ impl NewState {
 
     /// Durably renames this new state file over the current one.
     pub(crate) fn swap_in(self) -> Result<(), Error> {
-        let (locked, file) = (&self.locked, self.locked.file(STATE_FILE));
+        let locked = &self.locked;
+        let file = self.locked.file(STATE_FILE);
         reach(Point::SnapshotRenameBefore);
         locked.disk.rename(&self.path, &file).map_err(|error| Error::io(&file, error))?;
         reach(Point::SnapshotRenameAfter);
@@ -230,7 +231,8 @@ impl DataDir {
         write_identity(&locked, identity)?;
         locked.disk.remove(&marker).map_err(|error| Error::io(&marker, error))?;
         sync_dir()?;
-        let (log, check) = (Mutex::default(), PageCheck::default());
+        let log = Mutex::default();
+        let check = PageCheck::default();
         Ok(Self { locked, identity: identity.clone(), log, check })
     }
 
@@ -411,7 +413,8 @@ pub(crate) fn lock(
         cluster_uuid: identity.cluster_uuid.clone(),
         node_id: None,
     };
-    let (disk, received) = (Arc::new(WatchedDisk::new(disk)), AtomicU64::new(0));
+    let disk = Arc::new(WatchedDisk::new(disk));
+    let received = AtomicU64::new(0);
     Ok(Arc::new(LockedDir { disk, path: path.to_owned(), state_identity, received, _lock: lock }))
 }
 

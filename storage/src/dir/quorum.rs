@@ -31,7 +31,8 @@ impl QuorumFile {
     pub fn read(&self) -> Option<Millis> {
         let bytes = self.locked.disk.read(&self.locked.file(FILE)).ok()?;
         let (at, rest) = bytes.split_first_chunk()?;
-        let (at, check) = (i64::from_be_bytes(*at), i64::from_be_bytes(rest.try_into().ok()?));
+        let at = i64::from_be_bytes(*at);
+        let check = i64::from_be_bytes(rest.try_into().ok()?);
         (check == !at).then_some(Millis::new(at))
     }
 

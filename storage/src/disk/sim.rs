@@ -395,7 +395,9 @@ impl CrashPoint {
 /// Splits a write into one write per sector, to simulate torn writes.
 fn sectors(call: &Call) -> impl Iterator<Item = Call> {
     let Call::Write(inode, offset, bytes) = call else { unreachable!("only writes are torn") };
-    let (inode, mut at, mut rest) = (*inode, *offset, Arc::clone(bytes));
+    let inode = *inode;
+    let mut at = *offset;
+    let mut rest = Arc::clone(bytes);
     std::iter::from_fn(move || {
         if rest.is_empty() {
             return None;

@@ -125,7 +125,8 @@ impl Writer {
         done: &mut Vec<(OnDurable, Option<Bytes>)>,
     ) -> Result<(), Error> {
         let syncs = syncs(&batch.ops);
-        let (frame, mut marks) = (&mut self.frame, self.marks.clone());
+        let frame = &mut self.frame;
+        let mut marks = self.marks.clone();
         frame.clear();
         if let Some(mark) = batch.committed {
             frame.committed(&mark);
@@ -225,7 +226,8 @@ impl Writer {
             self.is_purging = false;
             return Ok(());
         };
-        let (disk, path) = (&shared.locked.disk, &segment.path);
+        let disk = &shared.locked.disk;
+        let path = &segment.path;
         disk.remove(path).map_err(|error| Error::io(path, error))?;
         disk.sync_dir(&shared.locked.path).map_err(|error| Error::io(path, error))?;
         shared.index.lock().segments.pop_front();

@@ -175,7 +175,8 @@ mod tests {
         let hash = || KeyHashBuilder::default().hash_one(key(1));
         assert_ne!(hash(), hash());
         // Keys that would collide under every seed if only the lower half of a product counted.
-        let (seeded, top) = (KeyHashBuilder::default(), 1u64 << 63);
+        let seeded = KeyHashBuilder::default();
+        let top = 1u64 << 63;
         let words = |first: u64, second: u64| {
             let mut hasher = seeded.build_hasher();
             hasher.write_u64(first);

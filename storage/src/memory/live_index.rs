@@ -164,7 +164,8 @@ impl IndexCursor {
         direction: Direction,
         revision: u64,
     ) -> Self {
-        let (was_there, undo_read) = (BTreeMap::new(), None);
+        let was_there = BTreeMap::new();
+        let undo_read = None;
         let ended = is_empty(&low, &high);
         Self { table, low, high, direction, revision, was_there, undo_read, ended }
     }
@@ -224,7 +225,8 @@ impl IndexCursor {
     /// the cursor's revision. Returns the last key examined, or `None` at the end of the range.
     fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
         let enough = found.len().saturating_add(wanted);
-        let (mut examined, mut last) = (0, None);
+        let mut examined = 0;
+        let mut last = None;
         let look = |key: Key| {
             if !self.was_there.contains_key(&key) {
                 found.push(key);
@@ -233,7 +235,8 @@ impl IndexCursor {
             last = (found.len() == enough || examined == EXAMINED_MAX).then_some(key);
             last.is_none()
         };
-        let (low, high) = (self.low.as_ref(), self.high.as_ref());
+        let low = self.low.as_ref();
+        let high = self.high.as_ref();
         let within = |key: &Key| RangeBounds::<Key>::contains(&(low, high), key);
         match self.direction {
             Direction::Ascending => now.up_from(low).take_while(within).all(look),
@@ -353,7 +356,8 @@ mod tests {
         for direction in [Direction::Ascending, Direction::Descending] {
             let all = (Bound::Unbounded, Bound::Unbounded);
             let mut walk = IndexCursor::new(table, all, direction, 1);
-            let (mut found, mut steps) = (Vec::new(), 0);
+            let mut found = Vec::new();
+            let mut steps = 0;
             while !walk.has_ended() {
                 walk.step(&shared, 4, &mut found);
                 steps += 1;

@@ -81,7 +81,8 @@ impl Memtable {
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len) * weight;
         let new = Version { revision, slot };
         self.bytes += size(&new.slot);
-        let (rows, key) = (self.tables.entry(row_key.0).or_default(), row_key.1.into());
+        let rows = self.tables.entry(row_key.0).or_default();
+        let key = row_key.1.into();
         match rows.find(&key) {
             Err(position) => {
                 self.bytes += row_key.1.as_slice().len() + ROW_OVERHEAD_BYTES;
@@ -118,7 +119,8 @@ impl Memtable {
         (low, high): (Bound<Key>, Bound<Key>),
         revision: u64,
     ) -> impl DoubleEndedIterator<Item = (Key, Option<&Slot>)> {
-        let (low, high) = (low.map(SortKey::from), high.map(SortKey::from));
+        let low = low.map(SortKey::from);
+        let high = high.map(SortKey::from);
         let rows = self.tables.get(&table).into_iter().flat_map(move |rows| rows.range(low, high));
         rows.map(move |(key, row)| (Key::from(*key), row.at(revision)))
     }

@@ -60,7 +60,8 @@ mod tests {
     #[test]
     fn absent_rows_take_no_room() {
         let row = Some(Settings::into_any(Arc::new(Settings::default())));
-        let (cache, key) = (RowCache::default(), Key::of(&1u128));
+        let cache = RowCache::default();
+        let key = Key::of(&1u128);
         let is_kept = |key| cache.hot.read().get(&(TableId(3), key)).is_some();
         cache.insert(TableId(3), key, CachedRow::default());
         assert!(!is_kept(key));

@@ -119,7 +119,8 @@ mod tests {
     proptest! {
         #[test]
         fn it_behaves_like_a_btree_map(steps: Vec<(u8, Bound<u8>, Bound<u8>)>) {
-            let (mut map, mut model) = (SortedMap::default(), BTreeMap::new());
+            let mut map = SortedMap::default();
+            let mut model = BTreeMap::new();
             for (value, (key, low, high)) in steps.into_iter().enumerate() {
                 prop_assert_eq!(map.get(&key).copied(), model.insert(key, value));
                 match map.find(&key) {

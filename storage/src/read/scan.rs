@@ -278,7 +278,8 @@ impl MemoryScan {
                 return;
             }
         };
-        let (mut examined, mut last) = (0, None);
+        let mut examined = 0;
+        let mut last = None;
         let mut look = |(key, slot): (Key, Option<&Slot>)| {
             self.ahead.extend(slot.map(|slot| (key, slot.clone())));
             examined += 1;
@@ -339,7 +340,8 @@ impl DiskScan {
             return Ok(None);
         };
         let path = base.path().to_owned();
-        let (blobs, ahead) = (Arc::clone(&base.blobs), VecDeque::new());
+        let blobs = Arc::clone(&base.blobs);
+        let ahead = VecDeque::new();
         let mut scan = Self { path, table, range, blobs, low, high, direction, ahead, head: None };
         scan.step()?;
         Ok(Some(scan))

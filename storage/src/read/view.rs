@@ -135,7 +135,8 @@ impl RowReader<'_> {
         if limit == 0 {
             return Ok(rows);
         }
-        let (low, high) = (Bound::Included(first), Bound::Unbounded);
+        let low = Bound::Included(first);
+        let high = Bound::Unbounded;
         let mut scan = self.scan(table::require(table)?, low, high, Direction::Ascending)?;
         while let Some((_, found)) = scan.next_row()? {
             rows.push(self.decode_any(table, found.bytes())?);

@@ -181,7 +181,9 @@ impl Inspection {
         let summary = |(table, sum): (Table, TableDigest)| {
             let file_rows = self.layers.base.file_rows(table.id)?;
             let is_primary = table.is_primary();
-            let (name, rows, bytes) = (table.name, sum.rows, sum.bytes);
+            let name = table.name;
+            let rows = sum.rows;
+            let bytes = sum.bytes;
             Ok(TableSummary { name, is_primary, rows, file_rows, bytes })
         };
         self.sums()?.into_iter().map(summary).collect()
@@ -215,13 +217,15 @@ impl Inspection {
             findings.push(Finding { check: check.into(), detail });
         };
         let sums = self.sums()?;
-        let (hash, stored) = (hash_of(&sums), self.meta.hash);
+        let hash = hash_of(&sums);
+        let stored = self.meta.hash;
         if hash != stored {
             found("hash", format!("stored {stored:032x}, the rows give {hash:032x}"));
         }
         let derived = self.derived_sums()?;
         for (table, sum) in &sums {
-            let (name, rows) = (table.name, sum.rows);
+            let name = table.name;
+            let rows = sum.rows;
             if table.is_primary() {
                 let stored = self.meta.count(table.id);
                 if rows != stored {

@@ -54,7 +54,8 @@ impl LogFiles {
 
     /// Reads every entry, and returns their count and size together with Raft's marks.
     pub fn summary(&self) -> Result<LogSummary, Error> {
-        let (mut entries, mut bytes) = (0, 0);
+        let mut entries = 0;
+        let mut bytes = 0;
         self.entries(0..u64::MAX, &mut |entry| {
             entries += 1;
             bytes += u64::try_from(entry.bytes.len()).unwrap_or(u64::MAX);

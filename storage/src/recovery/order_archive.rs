@@ -73,7 +73,8 @@ impl OrderFiles {
     /// Atomically and durably writes an order archive file. Fails if `packed` does not match the
     /// checksum in `id`.
     pub fn write(&self, id: FileId, packed: &[u8]) -> Result<(), Error> {
-        let (path, part) = (self.path(id), self.dir.join(PART));
+        let path = self.path(id);
+        let part = self.dir.join(PART);
         unpack(&path, id, packed)?;
         let _writing = self.writing.lock();
         let write = || {

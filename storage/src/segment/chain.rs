@@ -68,7 +68,8 @@ impl Tail {
     /// Appends a frame to the current segment without syncing it, and returns its offset. Extends
     /// the file first if necessary.
     pub(crate) fn write(&mut self, frame: &mut FrameBuilder) -> Result<u64, Error> {
-        let (segment, at) = (Arc::clone(&self.segment), self.at);
+        let segment = Arc::clone(&self.segment);
+        let at = self.at;
         let end = at + frame.size();
         // Also grows if the frame fills the file exactly. Otherwise only the next frame would
         // record the new length, and a truncation at this point would go unnoticed.
@@ -380,7 +381,8 @@ impl Replay {
         if self.at == 0 || !self.is_sealed && frame::any_from(bytes, self.at, number) {
             return Err(self.damaged("a frame is missing"));
         }
-        let (at, len) = (frame::to_u64(last_frame), self.at - last_frame);
+        let at = frame::to_u64(last_frame);
+        let len = self.at - last_frame;
         self.last_frames.push(FramePosition { segment, at, len });
         Ok(())
     }
@@ -427,7 +429,9 @@ impl Replay {
                 Record::Earlier { first, count }
                     if self.index.segments.len() == 1 && self.resumes_at.is_none() =>
                 {
-                    let (segment, frame, payload_bytes) = (0, 0, 0);
+                    let segment = 0;
+                    let frame = 0;
+                    let payload_bytes = 0;
                     self.index.append(Extent {
                         first,
                         segment,
@@ -469,7 +473,8 @@ impl Replay {
         else {
             return Err(self.damaged("it does not say whose log it is"));
         };
-        let (at, reserved) = (frame::to_u64(self.at), self.reserved);
+        let at = frame::to_u64(self.at);
+        let reserved = self.reserved;
         let tail = Tail { segment, at, reserved, frame, identity };
         Ok(LoadedLog {
             marks: self.marks,

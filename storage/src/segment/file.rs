@@ -33,7 +33,8 @@ impl Segment {
     /// frames must reach the seal, or the offset `end` in a segment that is still being written.
     pub(crate) fn first_damage(&self, end: Option<u64>) -> Result<Option<u64>, Error> {
         self.file.evict(0, self.size());
-        let (bytes, mut at) = (self.read_all()?, 0);
+        let bytes = self.read_all()?;
+        let mut at = 0;
         while end.is_none_or(|end| frame::to_u64(at) < end) {
             let frame::FrameLookup::Frame { payload, next, .. } =
                 frame::find(&bytes, at, self.number)

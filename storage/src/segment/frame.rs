@@ -375,13 +375,15 @@ impl<'a> Reader<'a> {
     }
 
     fn earlier(&mut self) -> Option<Record<'a>> {
-        let (first, count) = (self.u64()?, self.u32()?);
+        let first = self.u64()?;
+        let count = self.u32()?;
         first.checked_add(u64::from(count))?;
         Some(Record::Earlier { first, count })
     }
 
     fn entries(&mut self) -> Option<Entries<'a>> {
-        let (first, count) = (self.u64()?, self.u32()?);
+        let first = self.u64()?;
+        let count = self.u32()?;
         first.checked_add(u64::from(count))?;
         let before = self.0;
         for _ in 0..count {

@@ -88,7 +88,8 @@ impl Index {
 
     /// The oldest segment, if no entry in it is needed and it is not being written.
     pub(crate) fn obsolete(&self) -> Option<Arc<Segment>> {
-        let (oldest, newest) = (self.segments.front()?, self.segments.back()?);
+        let oldest = self.segments.front()?;
+        let newest = self.segments.back()?;
         let needed = self.first_segment().unwrap_or(newest.number);
         (oldest.number < needed).then(|| Arc::clone(oldest))
     }
@@ -103,7 +104,9 @@ impl Index {
     ) -> Result<Vec<(Arc<Segment>, Extent)>, Error> {
         let gap = |index| self.missing(index);
         let mut position = self.extents.partition_point(|extent| extent.end() <= first);
-        let (mut found, mut next, mut bytes) = (Vec::new(), first, 0_usize);
+        let mut found = Vec::new();
+        let mut next = first;
+        let mut bytes = 0_usize;
         while next <= last && (found.is_empty() || bytes < bytes_max) {
             let extent = self.extents.get(position).filter(|extent| extent.first <= next);
             let extent = extent.ok_or_else(|| gap(next))?;

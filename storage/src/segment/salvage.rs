@@ -38,7 +38,8 @@ fn intact_end(
         disk.list(dir).ok()??.iter().filter_map(|name| chain::number(name)).collect();
     numbers.sort_unstable();
     // The position among `numbers`, and the offset in that segment, from which to try next.
-    let (mut first, mut at) = (0, 0);
+    let mut first = 0;
+    let mut at = 0;
     loop {
         let mut replay = Replay::resuming(at, owner);
         match replay.segments(disk, dir, open, numbers.get(first..)?) {

@@ -215,7 +215,8 @@ impl State {
 
     fn load(dir: &DataDir, options: StateOptions, log: Log) -> Result<Arc<Shared>, Error> {
         let locked = Arc::clone(dir.locked());
-        let (path, pages) = (locked.file(STATE_FILE), dir.check().clone());
+        let path = locked.file(STATE_FILE);
+        let pages = dir.check().clone();
         // Nothing is written to rows of a later release, not even what redb writes by itself.
         let seen =
             file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
@@ -339,7 +340,8 @@ impl State {
     /// Runs `f` on a view of the state as of the last applied entry. A read error or a panic in `f`
     /// makes this and all later reads and writes fail.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
-        let (mut f, mut answer) = (Some(f), None);
+        let mut f = Some(f);
+        let mut answer = None;
         self.read_once(&mut |view| answer = f.take().map(|f| f(view)))?;
         Ok(answer.expect("a read that succeeds has called its function"))
     }
@@ -376,9 +378,10 @@ impl State {
 
     /// Registers metrics of the decisions so far and of the state's size.
     pub fn register_metrics(&self, registry: &mut Registry) {
-        let (shared, saved) = (self.shared(), self.checkpointed().revision);
-        let (events, rows) =
-            (Family::<[_; 1], Counter>::default(), Family::<[_; 1], Gauge>::default());
+        let shared = self.shared();
+        let saved = self.checkpointed().revision;
+        let events = Family::<[_; 1], Counter>::default();
+        let rows = Family::<[_; 1], Gauge>::default();
         let counted = shared.applier.lock().events.clone();
         for name in EVENT_NAMES {
             let count = counted.get(name).copied().unwrap_or_default();
@@ -573,8 +576,9 @@ fn decide(
         (Some(error), _) => Err(error),
         (None, Ok(recorded)) => Ok((recorded, read_set)),
         (None, Err(panic)) => {
-            let (name, revision, cause) =
-                (command.action.name(), stamp.revision, panics::cause(&*panic));
+            let name = command.action.name();
+            let revision = stamp.revision;
+            let cause = panics::cause(&*panic);
             let failure = format!("deciding {name} at entry {revision} panicked: {cause}");
             if !skips_failed {
                 let advice =
@@ -582,7 +586,8 @@ fn decide(
                 return Err(Error::Invariant(format!("{failure}; {advice}")));
             }
             tracing::error!("{failure}; the command is skipped");
-            let (outcome, changes) = (OutcomeBytes(Vec::new()), Vec::new());
+            let outcome = OutcomeBytes(Vec::new());
+            let changes = Vec::new();
             Ok((Recorded { outcome, changes, decided: stamp, replayed: false }, read_set))
         }
     }

@@ -44,7 +44,8 @@ impl State {
 
 impl Shared {
     fn scrub(&self, step: Scrub) -> Result<Option<(Scrub, u64)>, Error> {
-        let (blobs, bytes) = (&self.blobs, STEP_BYTES as u64);
+        let blobs = &self.blobs;
+        let bytes = STEP_BYTES as u64;
         let read = |path, at| {
             self.locked.disk.scrub(path, at, STEP_BYTES).map_err(|it| redb_error(path, it))
         };

@@ -103,8 +103,10 @@ impl Applier {
 
     /// Returns the current rows for new views, and keeps their versions while such a view is open.
     pub(crate) fn publish(&mut self) -> Arc<Published> {
-        let (layers, cache) = (self.layers.clone(), Arc::clone(&self.cache));
-        let (applied, level) = (self.meta.applied(), Level(self.meta.level));
+        let layers = self.layers.clone();
+        let cache = Arc::clone(&self.cache);
+        let applied = self.meta.applied();
+        let level = Level(self.meta.level);
         let published = Arc::new(Published { layers, cache, applied, level });
         self.open.add(&published);
         published
@@ -179,7 +181,8 @@ impl Applier {
                 writes.add((index.table, index.key), Some(Bytes::new()));
             }
             if is_hot {
-                let (hash, bytes) = (new_hash.unwrap_or(0), bytes.as_ref().map_or(0, Bytes::len));
+                let hash = new_hash.unwrap_or(0);
+                let bytes = bytes.as_ref().map_or(0, Bytes::len);
                 self.cache.insert(table, key, CachedRow { row: after, hash, since: at, bytes });
             }
             writes.rows.push(((table, key), bytes));
@@ -241,7 +244,8 @@ impl Applier {
 /// Returns the feature level in `row`, or fails if it is too new for this release. The node must
 /// stop then, because the others write and decide by rules that it does not have.
 fn known_level(row: &FeatureLevel, path: &Path) -> Result<Level, Error> {
-    let (level, known) = (row.level(), Level::KNOWN);
+    let level = row.level();
+    let known = Level::KNOWN;
     if level <= known {
         return Ok(level);
     }

@@ -80,7 +80,8 @@ fn versions(node: &Node) -> BTreeMap<OrderId, u8> {
             rest = &record[4 + number(&record[..4])..];
             continue;
         }
-        let (table, key_bytes) = (number(&record[..2]), number(&record[2..3]));
+        let table = number(&record[..2]);
+        let key_bytes = number(&record[2..3]);
         let (key, value) = record[7..].split_at(key_bytes);
         if table == usize::from(Order::TABLE.0) {
             versions.insert(OrderId::new(u128::from_be_bytes(key.try_into().unwrap())), value[0]);
@@ -111,7 +112,8 @@ fn indexed(node: &Node) {
         let by_product = view.scan::<OrdersByProduct>(first, last, usize::MAX);
         assert!(by_product.iter().any(|(of, ..)| *of == product(1)));
         let products = |order: &Order| {
-            let (at, id) = (order.ticket.revision, order.id);
+            let at = order.ticket.revision;
+            let id = order.id;
             order.lines.iter().map(move |line| (line.product, at, id)).collect::<Vec<_>>()
         };
         let lines: BTreeSet<_> = orders.iter().flat_map(products).collect();
@@ -277,7 +279,8 @@ fn logged(entry: &Committed, level: Level) -> Entry {
 
 /// Stops the node and records what it leaves and its snapshot, or compares with the record.
 fn record(home: &Home, node: Node, name: &str) {
-    let (applied, snapshot) = (node.state.applied(), hex_lines(&node.snapshot()));
+    let applied = node.state.applied();
+    let snapshot = hex_lines(&node.snapshot());
     node.close();
     if updating() {
         std::fs::create_dir_all(golden("next").join(name)).unwrap();
@@ -352,7 +355,8 @@ fn a_command_gains_a_field_without_changing_its_old_bytes() {
         let extra = ReturnReceiveExtra { note: note.map(Into::into), lines: Vec::new() };
         by_staff(Action::ReturnReceive(ReturnReceive { id: OrderId::new(7), restock: true, extra }))
     };
-    let (plain, noted) = (receive(None), receive(Some("worn")));
+    let plain = receive(None);
+    let noted = receive(Some("worn"));
     let [old, new] = [&plain, &noted].map(|it| codec::encode_command(it, NOTES));
     // Tag and version, then the fields; the last two bytes are the id and `restock`.
     assert_eq!((&old[..3], &old[old.len() - 2..]), (&[17, 0, 1][..], &[7, 1][..]));

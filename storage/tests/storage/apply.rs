@@ -137,7 +137,8 @@ pub(crate) fn decide_in(memory: &mut Memory, entry: &Committed, check: impl FnOn
 
 /// Compares every row of every kind, every index row, the lists and the counts.
 pub(crate) fn same_rows(memory: &Memory, state: &State) {
-    let (found, expected) = (contents(state), Contents::of_memory(memory));
+    let found = contents(state);
+    let expected = Contents::of_memory(memory);
     assert!(found == expected, "{found:#?} is not {expected:#?}");
     assert_eq!(found.indexes, found.derived_indexes());
     let view = state.view().unwrap();
@@ -165,7 +166,8 @@ fn a_checkpoint_and_a_restart_change_no_row() {
     for _ in 0..400 {
         store.apply(&stream.entry());
     }
-    let (before, applied) = (contents(&store.state), store.state.applied());
+    let before = contents(&store.state);
+    let applied = store.state.applied();
     assert!(before.count::<Order>() > 20, "the stream sold nothing");
     assert_eq!(store.state.checkpointed().revision, None);
     assert_eq!(store.state.checkpoint().unwrap(), applied);
@@ -196,7 +198,8 @@ fn replay_after_a_restart_reaches_the_same_hash() {
     all[..120].iter().for_each(|entry| store.apply(entry));
     store.state.checkpoint().unwrap();
     all[120..].iter().for_each(|entry| store.apply(entry));
-    let (before, hash) = (contents(&store.state), store.state.applied().hash);
+    let before = contents(&store.state);
+    let hash = store.state.applied().hash;
     store = store.reopened();
     assert_eq!(store.state.applied().revision, Some(Revision::new(120)));
     all[120..].iter().for_each(|entry| store.apply(entry));
@@ -240,7 +243,8 @@ fn checkpoints_run_beside_apply_and_reads() {
         }
         reader.join().unwrap();
     });
-    let (expected, applied) = (contents(&state), state.applied());
+    let expected = contents(&state);
+    let applied = state.applied();
     state.close().unwrap();
     assert_eq!(state.checkpointed(), applied);
     drop((state, log, dir));

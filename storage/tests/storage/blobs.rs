@@ -30,7 +30,8 @@ fn put(n: u8, number: u8) -> Command {
 }
 
 fn add(n: u8) -> Command {
-    let (id, bytes) = (ImageId::new(n.into()), u32::try_from(CHUNK_BYTES + 10).unwrap());
+    let id = ImageId::new(n.into());
+    let bytes = u32::try_from(CHUNK_BYTES + 10).unwrap();
     by_staff(Action::ImageAdd(ImageAdd {
         id,
         format: ImageFormat::Png,
@@ -81,7 +82,8 @@ fn stored(store: &Store) -> u64 {
 #[test]
 fn a_crash_at_any_call_leaves_whole_pictures_and_no_other_blobs() {
     let store = with_pictures(&[]);
-    let (first, mut states) = (store.disk.journal_len(), vec![contents(&store.state)]);
+    let first = store.disk.journal_len();
+    let mut states = vec![contents(&store.state)];
     upload(&store, 1);
     store.state.checkpoint().unwrap();
     states.push(contents(&store.state));
@@ -89,7 +91,8 @@ fn a_crash_at_any_call_leaves_whole_pictures_and_no_other_blobs() {
     upload(&store, 2);
     store.state.checkpoint().unwrap();
     states.push(contents(&store.state));
-    let (mut point, mut seen) = (store.disk.crash_points(), [false; 3]);
+    let mut point = store.disk.crash_points();
+    let mut seen = [false; 3];
     while point.step() {
         if point.at() < first {
             continue;
@@ -107,7 +110,8 @@ fn a_crash_at_any_call_leaves_whole_pictures_and_no_other_blobs() {
 
 #[test]
 fn a_snapshot_brings_its_pictures_and_replaces_the_others() {
-    let (sender, receiver) = (with_pictures(&[1, 2, 3]), with_pictures(&[3, 4]));
+    let sender = with_pictures(&[1, 2, 3]);
+    let receiver = with_pictures(&[3, 4]);
     // One that is given up leaves nothing.
     let mut writer = receiver.state.receive().unwrap();
     writer.write_chunk(&chunks(sender.state.snapshot().unwrap())[0]).unwrap();
@@ -141,7 +145,8 @@ fn an_upload_that_is_given_up_is_no_picture_and_leaves_nothing() {
 #[test]
 fn a_damaged_or_missing_blob_is_never_served() {
     let store = with_pictures(&[7]);
-    let (damaged, missing) = (store.disk.copy(), store.disk.copy());
+    let damaged = store.disk.copy();
+    let missing = store.disk.copy();
     let flip = |bytes: &mut Vec<u8>| {
         let at = bytes.chunks(1024).position(|it| it == [7; 1024]).unwrap();
         bytes[at * 1024] = 8;

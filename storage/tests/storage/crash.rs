@@ -97,7 +97,8 @@ impl Run {
 
     /// A callback that writes down what it was told.
     fn noting(&self, fact: Fact) -> firstcome_storage::log::OnDurable {
-        let (disk, facts) = (self.disk.clone(), Arc::clone(&self.facts));
+        let disk = self.disk.clone();
+        let facts = Arc::clone(&self.facts);
         let failed = Arc::clone(&self.failed);
         let is_over = *failed.lock();
         Box::new(move |result| {
@@ -254,7 +255,8 @@ fn expected(run: &Run, calls: usize) -> Expected {
 fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
     let expected = expected(run, calls);
     // Every other start checks all pages first, and rebuilds the live indexes.
-    let (pages, verify) = (PageCheck::default(), calls.is_multiple_of(2));
+    let pages = PageCheck::default();
+    let verify = calls.is_multiple_of(2);
     let dir = match DataDir::open_lazy(Arc::new(disk.clone()), &sim_path(), &pages, verify) {
         Err(Error::Empty { .. }) if !expected.created => return,
         opened => opened.unwrap_or_else(|error| panic!("{told}: {error:?}")),
@@ -401,7 +403,8 @@ fn a_failing_call_is_an_error_never_an_acknowledgement() {
     let run = Run::new();
     run.perform().unwrap();
     assert!(*run.had_indexes.lock());
-    let (calls, facts) = (run.disk.calls(), run.facts.lock().len());
+    let calls = run.disk.calls();
+    let facts = run.facts.lock().len();
     for call in 1..=calls {
         let os_error = if call % 2 == 0 { 5 } else { 28 };
         let run = Run {

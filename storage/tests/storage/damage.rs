@@ -84,7 +84,8 @@ impl Store {
 
 /// Flips a bit, in place, wherever the file has `text`.
 fn flip(path: &Path, text: &[u8]) {
-    let (bytes, file) = (fs::read(path).unwrap(), File::options().write(true).open(path).unwrap());
+    let bytes = fs::read(path).unwrap();
+    let file = File::options().write(true).open(path).unwrap();
     for (at, _) in bytes.windows(text.len()).enumerate().filter(|(_, part)| *part == text) {
         file.write_all_at(&[text[1] ^ 1], at as u64 + 1).unwrap();
     }
@@ -134,7 +135,8 @@ fn a_scrub_finds_damage_that_nobody_reads() {
 
 #[test]
 fn a_bad_block_fails_a_scrub_only_if_it_holds_rows() {
-    let (disk, state) = (SimDisk::new(), file("state.redb"));
+    let disk = SimDisk::new();
+    let state = file("state.redb");
     let dir = DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap();
     let store = Store::of(&dir).unwrap();
     store.fill();

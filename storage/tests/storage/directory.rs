@@ -175,7 +175,8 @@ fn a_crash_while_creating_leaves_a_vacant_or_a_whole_directory() {
     let disk = SimDisk::new();
     drop(DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap());
     let mut point = disk.crash_points();
-    let (mut vacant, mut whole) = (0, 0);
+    let mut vacant = 0;
+    let mut whole = 0;
     loop {
         for policy in policies(point.at()) {
             let found = point.crash(policy);
@@ -291,7 +292,8 @@ fn bits_flipped_at_the_head_of_a_file_never_pass_for_another_state() {
     let disk = stopped();
     let applied = Store::on(disk.copy()).state.applied();
     for name in ["log.00000001", "state.redb"] {
-        let (mut refusals, mut harmless) = (0, 0);
+        let mut refusals = 0;
+        let mut harmless = 0;
         // The header of a redb file: magic number, god byte, layout, both commit slots.
         for place in 0..320 {
             let found = disk.copy();

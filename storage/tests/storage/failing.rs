@@ -173,7 +173,8 @@ fn a_dead_log_thread_is_an_error_not_a_hang() {
 /// it unwinds, which ends the process. Nothing can catch that; this stream does not bring it about.
 #[test]
 fn pages_that_contradict_each_other_are_damage_also_when_they_are_written() {
-    let (mut refused, mut kept) = (0, 0);
+    let mut refused = 0;
+    let mut kept = 0;
     for seed in 0..40 {
         let mut stream = Stream::new(34);
         let store = Store::new();

@@ -248,7 +248,8 @@ fn a_command_of_an_unknown_tag_or_version_is_foreign_and_a_damaged_one_is_damage
         buy(1, 1, firstcome_domain::stock::PoolId::Sale(crate::shop::sale(1)), 1, Some(1));
     let bytes = codec::encode_command(&command, Level::FIRST).to_vec();
     assert_eq!(codec::decode_command(&bytes).unwrap(), command);
-    let (tag, version) = (u16::from_le_bytes([bytes[0], bytes[1]]), bytes[2]);
+    let tag = u16::from_le_bytes([bytes[0], bytes[1]]);
+    let version = bytes[2];
     let with = |tag: u16, version: u8| {
         let mut bytes = bytes.clone();
         bytes[..2].copy_from_slice(&tag.to_le_bytes());
@@ -313,7 +314,8 @@ impl Parts {
         }
         let (trailer, end) = record(at, b'T');
         assert_eq!(end + 8, chunk.len());
-        let (meta, trailer) = (codec::decode(meta).unwrap(), codec::decode(trailer).unwrap());
+        let meta = codec::decode(meta).unwrap();
+        let trailer = codec::decode(trailer).unwrap();
         Self { meta, rows: chunk[rows..at].to_vec(), trailer }
     }
 

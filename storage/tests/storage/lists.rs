@@ -37,7 +37,8 @@ fn orders_by_pages(
     direction: Direction,
     limit: usize,
 ) -> Vec<Arc<Order>> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = state.read(|view| view.orders(filter, direction, after, limit)).unwrap();
         assert!(page.items.len() <= limit);
@@ -67,9 +68,11 @@ fn filters(all: &[Arc<Order>]) -> Vec<OrderFilter> {
         filters.push(OrderFilter { pool, status, ..Default::default() });
         filters.push(OrderFilter { customer, product, status, ..Default::default() });
     }
-    let (older, newer) = (&all[all.len() * 3 / 4], &all[all.len() / 4]);
+    let older = &all[all.len() * 3 / 4];
+    let newer = &all[all.len() / 4];
     let ticket_after = Some(older.ticket.revision);
-    let (placed_after, placed_before) = (Some(older.ticket.now), Some(newer.ticket.now));
+    let placed_after = Some(older.ticket.now);
+    let placed_before = Some(newer.ticket.now);
     for pool in [None, Some(PoolId::Sale(sale(1)))] {
         filters.push(OrderFilter { pool, ticket_after, ..Default::default() });
         filters.push(OrderFilter { pool, placed_after, placed_before, ..Default::default() });
@@ -122,7 +125,8 @@ fn ledger_pages_join_and_stay_in_their_pool() {
         let place = |row: &LedgerRow| (row.key.revision, row.key.offset);
         assert!(all.next.is_none() && all.items.is_sorted_by_key(place));
         for pool in [None, Some(PoolId::Sale(sale(1))), Some(PoolId::Product(product(0)))] {
-            let (mut found, mut after) = (Vec::new(), None);
+            let mut found = Vec::new();
+            let mut after = None;
             loop {
                 let page = store.state.read(|view| view.ledger(pool, after, 3)).unwrap();
                 found.extend(page.items);
@@ -154,7 +158,8 @@ fn the_ledger_passes_by_entries_without_movements_in_pages() {
         }
     }
     assert_eq!(crate::contents::contents(&store.state).count::<Journal>(), 2500);
-    let (mut found, mut pages) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut pages = 0;
     let mut after = None;
     loop {
         let page = store.state.read(|view| view.ledger(None, after, 100)).unwrap();
@@ -207,7 +212,8 @@ fn a_window_of_time_is_found_without_a_walk() {
         }
     }
     let at = |ms| Some(Millis::new(ms));
-    let (early, late) = (at(20), at(680));
+    let early = at(20);
+    let late = at(680);
     for (filter, direction, first) in [
         (OrderFilter { placed_before: early, ..Default::default() }, Direction::Descending, 99),
         (OrderFilter { placed_after: late, ..Default::default() }, Direction::Ascending, 3405),
@@ -276,7 +282,9 @@ pub(crate) fn by_pages<T, I: Copy>(
     state: &State,
     page: impl Fn(&ReadView, Option<Cursor<I>>) -> Page<Arc<T>, Cursor<I>>,
 ) -> (Vec<Arc<T>>, usize) {
-    let (mut found, mut after, mut pages) = (Vec::new(), None, 0);
+    let mut found = Vec::new();
+    let mut after = None;
+    let mut pages = 0;
     loop {
         let page = state.read(|view| page(view, after)).unwrap();
         found.extend(page.items);
@@ -293,7 +301,8 @@ fn catalogue_lists_equal_a_filtered_full_scan_by_ticket() {
     for checkpoint_every in [1000, 60, 7] {
         let store = filled(checkpoint_every);
         store.apply(&committed(501, 0, Some(discontinue(product(0)))));
-        let (mut products, mut sales) = (Vec::new(), Vec::new());
+        let mut products = Vec::new();
+        let mut sales = Vec::new();
         let view = store.state.view().unwrap();
         view.each::<Product>(|row| {
             products.push(row.clone());
@@ -356,7 +365,9 @@ fn events_pass_by_entries_without_any_in_pages() {
             if n == 2500 { restock(pool) } else { buy(n.into(), n.into(), pool, 1, Some(n)) };
         store.apply(&committed(n, 0, Some(command)));
     }
-    let (mut found, mut pages, mut from) = (Vec::new(), 0, Revision::new(0));
+    let mut found = Vec::new();
+    let mut pages = 0;
+    let mut from = Revision::new(0);
     loop {
         let page = store.state.read(|view| view.events(from, 100)).unwrap();
         found.extend(page.items.iter().map(|row| row.stamp.revision.get()));
@@ -425,7 +436,8 @@ fn pages_of_a_wishlist_join_and_hold_nobody_elses_items() {
             own.sort_by_key(|item| item.row.created.revision);
             for direction in [Direction::Ascending, Direction::Descending] {
                 for limit in [1, 2, 100] {
-                    let (mut found, mut after) = (Vec::new(), None);
+                    let mut found = Vec::new();
+                    let mut after = None;
                     loop {
                         let read =
                             |view: &ReadView| view.wishlist(customer(who), direction, after, limit);
@@ -475,7 +487,9 @@ fn addresses_are_listed_in_the_order_in_which_they_were_saved() {
     for _ in 0..2 {
         for (direction, first) in [(Direction::Ascending, 99), (Direction::Descending, 80)] {
             for limit in [1, 7, 20, 100] {
-                let (mut found, mut after, mut pages) = (Vec::new(), None, 0);
+                let mut found = Vec::new();
+                let mut after = None;
+                let mut pages = 0;
                 loop {
                     let read =
                         |view: &ReadView| view.addresses(customer(1), direction, after, limit);

@@ -189,7 +189,8 @@ fn acknowledged_entries_survive_losing_unsynced_writes() {
     let log = Log::open_inline(&dir, LOG).unwrap();
     let acknowledged = Arc::new(parking_lot::Mutex::new(Vec::new()));
     for index in 0..20 {
-        let (disk, acknowledged) = (disk.clone(), Arc::clone(&acknowledged));
+        let disk = disk.clone();
+        let acknowledged = Arc::clone(&acknowledged);
         let note = move |result: std::io::Result<()>| {
             result.unwrap();
             // The power goes the moment the caller hears of it.
@@ -461,7 +462,8 @@ fn a_torn_frame_is_dropped_and_a_damaged_one_is_not() {
     assert!(last - first > 4 * 512, "{first} to {last}");
     for sector in (first / 512)..=(last / 512) {
         let torn = disk.copy();
-        let (from, to) = (sector * 512, (sector + 1) * 512);
+        let from = sector * 512;
+        let to = (sector + 1) * 512;
         let restore = |bytes: &mut Vec<u8>| bytes[from..to].copy_from_slice(&before[from..to]);
         torn.damage(&files(&disk)[0], restore).unwrap();
         let dir = open(&torn).unwrap();

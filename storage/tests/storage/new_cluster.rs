@@ -26,7 +26,8 @@ fn the_settings_of_a_new_cluster_survive_a_restart_and_a_snapshot() {
     let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
     node.apply(&committed(1, 1_000, Some(Command { actor, ..raise(Level::SECOND) }))).unwrap();
     assert_eq!(timers(&node), expected);
-    let (applied, before) = (node.state.applied(), contents(&node.state));
+    let applied = node.state.applied();
+    let before = contents(&node.state);
     node.close();
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
 

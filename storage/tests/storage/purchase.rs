@@ -92,7 +92,8 @@ fn a_purchase_writes_at_most_five_rows() {
     };
     in_state(vec![(1, create_product(1, 5000)), (2, create_sale(1, 1, 2000, 1))]);
 
-    let (mut inserted, mut changed) = (BTreeMap::new(), BTreeMap::new());
+    let mut inserted = BTreeMap::new();
+    let mut changed = BTreeMap::new();
     let mut scattered = BTreeSet::new();
     let mut before = rows_of(&path);
     for group in 0..PURCHASES / GROUP {

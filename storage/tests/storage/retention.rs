@@ -51,7 +51,8 @@ impl Shop {
 }
 
 fn ledger(state: &State) -> Vec<LedgerRow> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = state.read(|view| view.ledger(None, after, 700)).unwrap();
         found.extend(page.items);
@@ -90,7 +91,8 @@ fn check(state: &State, old: Revision, movements: &[LedgerRow]) {
     let (first, removed) = first_event(state);
     assert!(removed >= old && first > Some(removed), "{first:?} after {removed}");
     let view = state.view().unwrap();
-    let (marks, listed) = (view.retention(), view.events(Revision::new(1), 100_000));
+    let marks = view.retention();
+    let listed = view.events(Revision::new(1), 100_000);
     assert!(marks.receipts >= old && marks.events == removed);
     let newer = rows.iter().filter(|row| row.stamp.revision > removed && !row.events.is_empty());
     assert!(listed.items.iter().map(|row| &**row).eq(newer), "the list goes on behind the mark");
@@ -140,7 +142,8 @@ fn what_retention_dropped_stays_gone_and_movements_stay() {
     // Keys of the receipts that are gone decide anew; those that are there replay, on both.
     let mut other = Shop { store: receiver, revision: shop.revision };
     for (n, replayed) in [(8, true), (9, false), (9, true), (10, false)] {
-        let (here, there) = (shop.buy(now + 1, n), other.buy(now + 1, n));
+        let here = shop.buy(now + 1, n);
+        let there = other.buy(now + 1, n);
         assert_eq!((here.replayed, &here), (replayed, &there), "key {n}");
     }
     let events = |shop: &Shop| {

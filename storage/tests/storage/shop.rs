@@ -162,7 +162,8 @@ pub(crate) fn wish(who: u128, target: PoolId, quantity: u32) -> Command {
 }
 
 fn order_wishes(id: u128, who: u128, key: Option<u64>) -> Command {
-    let (address, expected_total) = (Some(ShipTo::Sent(Sealed(vec![9; 64]))), None);
+    let address = Some(ShipTo::Sent(Sealed(vec![9; 64])));
+    let expected_total = None;
     let ask = WishlistOrder { id: order(id), address, expected_total, pass: Pass::default() };
     by_customer(who, key, Action::WishlistOrder(ask))
 }
@@ -182,13 +183,15 @@ pub(crate) fn pay(id: u128) -> Command {
 }
 
 pub(crate) fn restock(pool: PoolId) -> Command {
-    let (adjustment, note) = (Adjustment::In, Some("counted".into()));
+    let adjustment = Adjustment::In;
+    let note = Some("counted".into());
     by_staff(Action::StockAdjust(StockAdjust { pool, adjustment, quantity: 5, note }))
 }
 
 /// Discontinues a product that was not changed before.
 pub(crate) fn discontinue(id: ProductId) -> Command {
-    let (if_version, discontinued) = (1, true);
+    let if_version = 1;
+    let discontinued = true;
     by_staff(Action::ProductSetStatus(ProductSetStatus { id, if_version, discontinued }))
 }
 
@@ -224,7 +227,8 @@ pub(crate) fn committed(revision: u64, now: i64, command: Option<Command>) -> Co
 
 /// Asks for a report about a day's payments, or has one.
 fn reconcile(revision: u64) -> Command {
-    let (day, provider) = (0, Provider::Stripe);
+    let day = 0;
+    let provider = Provider::Stripe;
     if revision.is_multiple_of(2) {
         return by_staff(Action::ReconciliationRequest(ReconciliationRequest { day, provider }));
     }
@@ -277,7 +281,8 @@ impl Stream {
         }
         let who = u128::from(self.below(9));
         let old_order = u128::from(self.below(revision));
-        let (nth_sale, nth_product) = (u128::from(self.below(5)), u128::from(self.below(3)));
+        let nth_sale = u128::from(self.below(5));
+        let nth_product = u128::from(self.below(3));
         let pool = if self.below(3) == 0 {
             PoolId::Product(product(nth_product))
         } else {
@@ -328,11 +333,13 @@ impl Stream {
             },
             // Nor do those who only move house.
             _ if revision.is_multiple_of(13) => {
-                let (id, body) = (AddressId::new(who / 3), Sealed(vec![8; 100]));
+                let id = AddressId::new(who / 3);
+                let body = Sealed(vec![8; 100]);
                 let action = match revision / 13 % 8 {
                     0 => Action::AddressRemove(AddressRemove { id, if_version: None }),
                     1 | 2 => {
-                        let (if_version, make_default) = (1, true);
+                        let if_version = 1;
+                        let make_default = true;
                         Action::AddressUpdate(AddressUpdate {
                             id,
                             if_version,
@@ -349,7 +356,8 @@ impl Stream {
             _ if revision.is_multiple_of(7) => {
                 let leaves = revision.is_multiple_of(21);
                 let nth = u128::from((revision / 21).saturating_sub(leaves.into()));
-                let (id, who) = (WaitlistEntryId::new(nth), nth % 9);
+                let id = WaitlistEntryId::new(nth);
+                let who = nth % 9;
                 let target = PoolId::Product(product(nth % 2));
                 let action = if leaves {
                     Action::WaitlistLeave(WaitlistLeave { id })
@@ -381,7 +389,9 @@ impl Stream {
         let step = if is_in_turn { turn % STEPS } else { self.below(STEPS) };
         let n = if is_in_turn { turn / STEPS % 2 } else { self.below(2) };
         let n = u8::try_from(n).unwrap();
-        let (user, id, account) = (customer(n.into()), session(n.into()), account(n));
+        let user = customer(n.into());
+        let id = session(n.into());
+        let account = account(n);
         let email = account.email_index;
         let ours = Actor::Session { user, session: id, role: Role::Customer };
         let by_user = |action| Command::new(ours, action);
@@ -391,7 +401,8 @@ impl Stream {
                 self.mail = revision;
                 let purpose =
                     if step == 0 { CodePurpose::SignUp } else { CodePurpose::PasswordReset };
-                let (effect, letter) = (EffectId::new(revision.into()), Sealed(vec![n; 80]));
+                let effect = EffectId::new(revision.into());
+                let letter = Sealed(vec![n; 80]);
                 let ask = EmailCodeRequest { purpose, email, mac: [n; 32], effect, letter };
                 by_anyone(Action::EmailCodeRequest(ask))
             }
@@ -417,7 +428,8 @@ impl Stream {
                     body: Sealed(vec![n; 100]),
                     country: None,
                 };
-                let (proof, address) = ([n; 32], Some(address));
+                let proof = [n; 32];
+                let address = Some(address);
                 by_anyone(Action::UserSignUp(UserSignUp {
                     terms_version: None,
                     id: user,
@@ -470,7 +482,8 @@ impl Stream {
                 by_staff(Action::AdminBootstrap(ask))
             }
             10 => {
-                let (password, profile) = (Sealed(vec![n; 90]), Sealed(vec![n; 60]));
+                let password = Sealed(vec![n; 90]);
+                let profile = Sealed(vec![n; 60]);
                 match self.below(3) {
                     0 => {
                         let ask = PasswordReset { user, secret: [n; 32], password };

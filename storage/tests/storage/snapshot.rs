@@ -187,7 +187,8 @@ fn a_half_received_snapshot_is_deleted_at_start() {
 /// real files, where making a file again empties the one that is there.
 #[test]
 fn a_given_up_receiver_leaves_the_installed_state_alone() {
-    let (first, second) = (filled(3, 100), filled(5, 300));
+    let first = filled(3, 100);
+    let second = filled(5, 300);
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let dir = DataDir::create(&path, &identity()).unwrap();

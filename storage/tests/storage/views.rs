@@ -90,12 +90,15 @@ struct Open {
 /// that the rules have in memory; what an open view shows never changes.
 #[test]
 fn an_open_view_stays_as_it_was() {
-    let (mut checked, mut installs, mut entries) = (0, 0, 0);
+    let mut checked = 0;
+    let mut installs = 0;
+    let mut entries = 0;
     for seed in 0..6 {
         let mut stream = Stream::new(seed);
         let mut choice = Stream::new(seed + 1000);
         let mut memory = Memory::new();
-        let (leader, mut store) = (Store::new(), Store::new());
+        let leader = Store::new();
+        let mut store = Store::new();
         let mut open: Vec<Open> = Vec::new();
         for _ in 0..450 {
             match choice.below(20) {
@@ -327,13 +330,15 @@ fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
 
 #[test]
 fn the_extension_of_a_large_sale_goes_on_after_a_restart_and_a_snapshot() {
-    let (target, more) = (ExtensionTarget::Sale(sale(1)), ExtensionLength::Add(60_000));
+    let target = ExtensionTarget::Sale(sale(1));
+    let more = ExtensionLength::Add(60_000);
     let commands = fixture::raises(Level::SIXTH)
         .map(by_staff)
         .chain([create_product(1, 300), create_sale(1, 1, 300, 1)])
         .chain((0..300).map(|n| buy(n, n, PoolId::Sale(sale(1)), 1, None)))
         .chain([by_staff(Action::OrderExtend(OrderExtend { target, more }))]);
-    let (store, mut revision) = (Store::new(), 0);
+    let store = Store::new();
+    let mut revision = 0;
     for command in commands {
         revision += 1;
         store.apply(&committed(revision, 10, Some(command)));

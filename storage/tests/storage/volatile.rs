@@ -65,13 +65,15 @@ fn all(file: &dyn DiskFile) -> Vec<u8> {
 fn a_file_is_what_a_table_of_bytes_says_and_a_crash_leaves_the_last_sync() {
     let home = tempfile::tempdir().unwrap();
     let mut draws = Draws(11);
-    let (mut syncs, mut across) = (0, 0);
+    let mut syncs = 0;
+    let mut across = 0;
     for round in 0..30 {
         let path = home.path().join(format!("f{round}"));
         let disk = over_real(round);
         let file = disk.create(&path).unwrap();
         disk.sync_dir(home.path()).unwrap();
-        let (mut now, mut durable) = (Bytes::default(), Bytes::default());
+        let mut now = Bytes::default();
+        let mut durable = Bytes::default();
         for step in 0..120_u32 {
             let offset = draws.below(20_000);
             match draws.below(10) {

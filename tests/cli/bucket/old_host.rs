@@ -13,7 +13,8 @@ use crate::support::process::ok;
 #[test]
 fn a_host_that_returns_before_the_reopening_keeps_the_restored_shop_closed() {
     let (world, bucket, mut old) = shop();
-    let (sale, buyers) = (old.sale(5, ""), world.buyers(2));
+    let sale = old.sale(5, "");
+    let buyers = world.buyers(2);
     until_uploaded(&bucket, &old);
     old.kill();
     let new = world.restore();
@@ -36,7 +37,8 @@ fn a_host_that_returns_before_the_reopening_keeps_the_restored_shop_closed() {
 #[test]
 fn a_payment_that_the_old_host_takes_during_the_reopening_stops_it() {
     let (world, bucket, mut old) = shop();
-    let (sale, buyer) = (old.sale(5, ""), world.buyers(1).remove(0));
+    let sale = old.sale(5, "");
+    let buyer = world.buyers(1).remove(0);
     let order = buyer.order(&old.api, &sale).expect("an order");
     let payment = until("Stripe's form opens", || buyer.enter_card(&old.api, &order));
     until_uploaded(&bucket, &old);
@@ -63,7 +65,8 @@ fn a_payment_that_the_old_host_takes_during_the_reopening_stops_it() {
 #[test]
 fn a_host_that_returns_after_the_reopening_refunds_nothing_even_while_the_bucket_is_down() {
     let (world, bucket, mut old) = shop();
-    let (sale, buyers) = (old.sale(5, ""), world.buyers(2));
+    let sale = old.sale(5, "");
+    let buyers = world.buyers(2);
     let order = buyers[0].order(&old.api, &sale).expect("an order");
     let payment = until("Stripe's form opens", || buyers[0].enter_card(&old.api, &order));
     until_uploaded(&bucket, &old);
@@ -93,7 +96,9 @@ fn a_host_that_returns_after_the_reopening_refunds_nothing_even_while_the_bucket
 #[test]
 fn a_host_that_is_behind_its_bucket_closes_until_the_loss_is_accepted() {
     let (world, bucket, mut host) = shop();
-    let (here, sale, buyers) = (world.here(), host.sale(1, ""), world.buyers(2));
+    let here = world.here();
+    let sale = host.sale(1, "");
+    let buyers = world.buyers(2);
     until_uploaded(&bucket, &host);
     host.kill();
     let data = here.join(&host.name).join("data");
@@ -134,7 +139,8 @@ fn a_host_that_is_behind_its_bucket_closes_until_the_loss_is_accepted() {
 #[test]
 fn a_restore_from_a_bucket_that_the_shop_has_left_is_sent_on_to_the_next() {
     let (world, bucket, mut old) = shop();
-    let (sale, next) = (old.sale(5, ""), format!("{}/next", bucket.url));
+    let sale = old.sale(5, "");
+    let next = format!("{}/next", bucket.url);
     old.ok(&format!("connection set backup --bucket-url {next}"));
     until("the next one is claimed", || {
         bucket.state().keys(".claim").into_iter().find(|it| it.starts_with("next/"))

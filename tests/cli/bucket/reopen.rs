@@ -17,7 +17,9 @@ use crate::support::transcript::own_host;
 fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
     let world = World::new("none");
     let mut old = world.found("");
-    let (sale, paused, buyers) = (old.sale(2, ""), old.sale(1, ""), world.buyers(3));
+    let sale = old.sale(2, "");
+    let paused = old.sale(1, "");
+    let buyers = world.buyers(3);
     old.ok(&format!("sale pause {paused}"));
     let kept = buyers[0].order(&old.api, &sale).expect("an order");
     old.ok("backup save shop.backup");
@@ -105,7 +107,8 @@ fn later_orders_in_the_bucket_need_force_unless_they_were_left_out_on_purpose() 
 #[test]
 fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
     let world = World::new("none");
-    let (host, here) = (world.found(""), world.here());
+    let host = world.found("");
+    let here = world.here();
     let is_asked = || {
         host.attempt("doctor")
             .1
@@ -125,7 +128,8 @@ fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
 fn payments_that_were_accepted_once_are_not_refunded_later_and_lost_refunds_are_named() {
     let world = World::new("none");
     let mut old = world.found("");
-    let (sale, buyers) = (old.sale(2, ""), world.buyers(2));
+    let sale = old.sale(2, "");
+    let buyers = world.buyers(2);
     let refunded = buyers[0].buy(&old, &sale);
     old.ok("backup save shop.backup");
     buyers[1].buy(&old, &sale);

@@ -23,12 +23,14 @@ fn every_paid_order_comes_back_when_one_host_and_then_three_are_lost() {
 #[test]
 fn a_restore_that_cannot_be_whole_says_why_and_changes_nothing() {
     let (world, bucket, mut host) = shop();
-    let (here, sale) = (world.here(), host.sale(5, ""));
+    let here = world.here();
+    let sale = host.sale(5, "");
     for buyer in world.buyers(3) {
         buyer.buy(&host, &sale);
     }
     host.kill();
-    let (name, before) = (own_host(), writes(&bucket));
+    let name = own_host();
+    let before = writes(&bucket);
     let restore = world.init_from(&name);
     let refused = |line: &str, wanted: i32, words: &str| {
         let (exit, printed) = attempt(here, line);
@@ -84,8 +86,8 @@ fn a_clean_stop_uploads_the_rest_and_a_restore_reads_only_what_it_needs() {
     assert_eq!(terminate(host.node.take().expect("a node").process), 0);
 
     let newest = bucket.state().keys(".log").pop().expect("a file");
-    let (folder, time) =
-        (newest.split('/').next().expect("it"), newest.rsplit('-').next().expect("it"));
+    let folder = newest.split('/').next().expect("it");
+    let time = newest.rsplit('-').next().expect("it");
     let old = (1..=100_000).map(|it| (format!("{folder}/{it:020}-{it:020}-{time}"), Vec::new()));
     bucket.state().objects.extend(old);
     bucket.state().requests.clear();
@@ -137,7 +139,8 @@ fn a_new_shop_is_warned_of_the_files_of_another_and_leaves_them_alone() {
 
 #[test]
 fn a_bucket_that_release_0_5_0_has_filled_is_restored_and_finalized() {
-    let (old, bucket) = (Shop::unpack(5), S3::start().expect("a port"));
+    let old = Shop::unpack(5);
+    let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);
     fs::copy(old.here.path().join("master.key"), world.here().join("saved.key")).expect("the key");
     for (file, day) in [("empty.backup", 1), ("shop.backup", 2)] {
@@ -147,7 +150,8 @@ fn a_bucket_that_release_0_5_0_has_filled_is_restored_and_finalized() {
             .objects
             .insert(format!("dev.2027-01-0{day}T00-00-00.000Z.1798948646.backup"), backup);
     }
-    let (name, url) = (own_host(), &bucket.url);
+    let name = own_host();
+    let url = &bucket.url;
     let [http, https] = free_ports(2)[..] else { unreachable!() };
     let init = format!(
         "init --json --dir {name} --address {name} --from {url} {BUCKET_KEY} --key-file saved.key \

@@ -17,7 +17,8 @@ fn the_shop_sells_while_its_bucket_is_down_slow_full_or_refusing_and_then_catche
         |_| Some(Fault::Error(403, "InvalidAccessKeyId")),
     ];
     let (world, bucket, mut host) = shop();
-    let (sale, buyers) = (host.sale(9, ""), world.buyers(faults.len()));
+    let sale = host.sale(9, "");
+    let buyers = world.buyers(faults.len());
     let mut orders = Vec::new();
     for (fault, buyer) in faults.into_iter().zip(&buyers) {
         bucket.state().lasting_fault = fault;
@@ -80,7 +81,8 @@ fn with_the_upload_off_the_bucket_gets_backups_and_a_claim_but_no_log() {
 #[test]
 fn a_bucket_that_is_emptied_gets_a_new_backup() {
     let (world, bucket, mut host) = shop();
-    let (sale, buyers) = (host.sale(9, ""), world.buyers(2));
+    let sale = host.sale(9, "");
+    let buyers = world.buyers(2);
     buyers[0].buy(&host, &sale);
     bucket.state().objects.clear();
     let order = buyers[1].buy(&host, &sale);

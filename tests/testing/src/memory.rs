@@ -85,7 +85,8 @@ impl Memory {
         let recorded = decide(self, &as_sent(self, command), stamp).record(encode);
         self.apply(stamp, &recorded.changes);
         let outcome = decode(&recorded.outcome);
-        let (decided, replayed) = (recorded.decided, recorded.replayed);
+        let decided = recorded.decided;
+        let replayed = recorded.replayed;
         Step { outcome, decided, replayed, changes: recorded.changes }
     }
 

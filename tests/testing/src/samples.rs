@@ -158,7 +158,8 @@ pub fn cluster_keys(master: u32) -> Vec<ClusterKey> {
 
 /// The commands of level 1.
 pub fn actions() -> Vec<Action> {
-    let (id, if_version) = (SALE, Some(4));
+    let id = SALE;
+    let if_version = Some(4);
     let settle = |settlement| Action::PaymentSettle(PaymentSettle { order: ORDER, settlement });
     let resolve = |resolution| {
         let reason = Sealed(vec![4; 40]);
@@ -546,9 +547,11 @@ fn payment_actions() -> Vec<Action> {
         status: RefundStatus::Failed,
         failure_code: Some("declined".into()),
     };
-    let (refunds, dispute) = (vec![refund], Some(dispute()));
+    let refunds = vec![refund];
+    let dispute = Some(dispute());
     let charge = Charge { provider_ref: "pi_1".into(), amount: 54, refunds, dispute };
-    let (news, charges) = (Some(Revision::new(55)), vec![charge]);
+    let news = Some(Revision::new(55));
+    let charges = vec![charge];
     let reports = [
         ProviderReport::News,
         ProviderReport::Authorized { reference: "pi_2".into() },
@@ -558,7 +561,9 @@ fn payment_actions() -> Vec<Action> {
         ProviderReport::Charges(charges.clone()),
         ProviderReport::Checked { news, charges, is_open: true },
     ];
-    let (order, provider, reason) = (ORDER, Provider::Stripe, Sealed(vec![5; 3]));
+    let order = ORDER;
+    let provider = Provider::Stripe;
+    let reason = Sealed(vec![5; 3]);
     let reports =
         reports.map(|report| Action::PaymentReport(PaymentReport { order, provider, report }));
     let retry = Action::RefundRetry(RefundRetry { order, reason: reason.clone() });
@@ -566,10 +571,15 @@ fn payment_actions() -> Vec<Action> {
 }
 
 fn order_actions() -> Vec<Action> {
-    let (id, lines) = (ORDER, vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }]);
-    let (address, expected_total) = (Some(ShipTo::Later), None);
-    let (restock, amount, reason) = (Some(true), Some(63), Some("scratched".into()));
-    let (tracking_no, carrier) = (Some("TR-2".into()), Some("DHL".into()));
+    let id = ORDER;
+    let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
+    let address = Some(ShipTo::Later);
+    let expected_total = None;
+    let restock = Some(true);
+    let amount = Some(63);
+    let reason = Some("scratched".into());
+    let tracking_no = Some("TR-2".into());
+    let carrier = Some("DHL".into());
     vec![
         Action::OrderCreate(OrderCreate {
             id,
@@ -799,9 +809,13 @@ pub fn opening_actions() -> Vec<Action> {
 pub const MESSAGE: MessageId = MessageId::new(110);
 
 pub fn level_3_actions() -> Vec<Action> {
-    let (id, target, cancel_until) = (MESSAGE, PoolId::Sale(SALE), Some(Millis::new(111)));
-    let (subject, text) = ("Late".into(), "two\nlines".into());
-    let (to, price) = (PoolId::Product(OTHER_PRODUCT), Some(money(112)));
+    let id = MESSAGE;
+    let target = PoolId::Sale(SALE);
+    let cancel_until = Some(Millis::new(111));
+    let subject = "Late".into();
+    let text = "two\nlines".into();
+    let to = PoolId::Product(OTHER_PRODUCT);
+    let price = Some(money(112));
     let update = SettingsUpdate { if_version: 1, settings: Settings::for_new_cluster() };
     let extra = ProductExtra { cancel_until, ..ProductExtra::default() };
     let lines = vec![RequestedLine { target, quantity: 2 }];
@@ -873,7 +887,9 @@ pub fn level_3_actions() -> Vec<Action> {
 
 /// The rows that outcomes and removals added at level 3.
 pub fn report_rows() -> (DrawReport, DrawPlace, EarlyStatus, RemovedAhead, EntryRemoval) {
-    let (sale, opens_at, price) = (SALE, Millis::new(140), money(141));
+    let sale = SALE;
+    let opens_at = Millis::new(140);
+    let price = money(141);
     let terms = DrawTerms { opens_at, price, per_customer_limit: 2, pay_within_ms: 142 };
     let changes = [Term::Price, Term::Limit, Term::PayWithin, Term::Shipping];
     let outcome = DrawReport {
@@ -928,8 +944,10 @@ pub fn incidents() -> Incidents {
 
 /// Returns samples of the level 4 rows for connections, invitations and the certificate.
 pub fn host_rows() -> (Connection, Invitations, Acme) {
-    let (sealed, at) = (|byte| Sealed(vec![byte; 60]), Millis::new);
-    let (service, row) = (Service::Toss, RowStamp::default());
+    let sealed = |byte| Sealed(vec![byte; 60]);
+    let at = Millis::new;
+    let service = Service::Toss;
+    let row = RowStamp::default();
     let host = Some(JoiningHost { id: [172; 32], number: 173 });
     let invitation = Invitation { key: [174; 32], expires_at: at(175), host };
     let directory = "https://acme.example/dir".to_owned();
@@ -938,7 +956,9 @@ pub fn host_rows() -> (Connection, Invitations, Acme) {
         thumbprint: "t176".into(),
         sealed: sealed(177),
     };
-    let (name, begins_at, expires_at) = ("shop.example".into(), at(178), at(179));
+    let name = "shop.example".into();
+    let begins_at = at(178);
+    let expires_at = at(179);
     let acme = Acme {
         account: Some(account),
         certificate: Some(AcmeCertificate {
@@ -964,7 +984,8 @@ pub fn host_rows() -> (Connection, Invitations, Acme) {
 /// Returns samples of the commands that feature level 4 added.
 pub fn level_4_actions() -> Vec<Action> {
     let (Connection { service, sealed, .. }, _, Acme { account, certificate, .. }) = host_rows();
-    let (told, address) = (vec![USER], "203.0.113.2:7410".into());
+    let told = vec![USER];
+    let address = "203.0.113.2:7410".into();
     let reports = [
         account.map(AcmeReport::Registered),
         Some(AcmeReport::Waiting("no address".into())),
@@ -1000,11 +1021,14 @@ pub fn level_4_actions() -> Vec<Action> {
 
 /// Returns samples of the level 4 commands for transfers, labels and withdrawals.
 fn withdrawal_actions() -> Vec<Action> {
-    let (id, units) = (ORDER, RequestedLine { target: PoolId::Sale(SALE), quantity: 2 });
+    let id = ORDER;
+    let units = RequestedLine { target: PoolId::Sale(SALE), quantity: 2 };
     let mut receive = ReturnReceive { id, restock: false, extra: ReturnReceiveExtra::default() };
     receive.extra.lines.push(ReceivedLine { units, restock: true });
     let labels = order_rows().0.0.pop().map(|(_, scope)| scope);
-    let (message, target, to) = (MessageId::new(200), units.target, Audience::CalledOff);
+    let message = MessageId::new(200);
+    let target = units.target;
+    let to = Audience::CalledOff;
     vec![
         Action::TransferRecord(TransferRecord {
             order: id,
@@ -1064,7 +1088,8 @@ fn withdrawal_actions() -> Vec<Action> {
 
 /// Returns samples of the level 4 rows for shipping labels, payment reminders and transactions.
 pub fn order_rows() -> (Labels, Reminder, Transaction) {
-    let (at, revision) = (Millis::new, Revision::new);
+    let at = Millis::new;
+    let revision = Revision::new;
     let scope = LabelScope {
         pool: Some(PoolId::Sale(SALE)),
         product: Some(PRODUCT),
@@ -1125,7 +1150,8 @@ pub fn alarm_text(name: &str, node: &str) -> AlarmText {
 
 /// Returns samples of the level 5 rows for mailed alarms and the purpose of a restore.
 pub fn level_5_rows() -> (AlarmMails, RestorePurpose) {
-    let (text, mailed_at) = (alarm_text("disk_low", "n2"), Millis::new(251));
+    let text = alarm_text("disk_low", "n2");
+    let mailed_at = Millis::new(251);
     let mailed = MailedAlarm { number: 250, text, mailed_at, has_ended: true };
     (AlarmMails { all: vec![mailed], last_number: 252 }, RestorePurpose::Unstated)
 }
@@ -1133,11 +1159,13 @@ pub fn level_5_rows() -> (AlarmMails, RestorePurpose) {
 /// Returns samples of the level 5 rows for resized images and a buyer's daily mail count.
 pub fn crowd_rows() -> (ImageSizes, BuyerMails) {
     let file = |size, id| {
-        let (id, format) = (ImageId::new(id), ImageFormat::Jpeg);
+        let id = ImageId::new(id);
+        let format = ImageFormat::Jpeg;
         SizeFile { size, id, format, bytes: 261, width: 262, height: 263 }
     };
     let files = vec![file(Size::Thumbnail, 264), file(Size::Small, 265), file(Size::Large, 266)];
-    let (image, retry_at) = (ImageId::new(267), Some(Millis::new(268)));
+    let image = ImageId::new(267);
+    let retry_at = Some(Millis::new(268));
     let mails = BuyerMails { user: UserId::new(269), counted_until: vec![Millis::new(270)] };
     (ImageSizes { image, attempts: 2, retry_at, files }, mails)
 }
@@ -1194,7 +1222,8 @@ fn name_actions() -> Vec<Action> {
 
 /// Returns samples of the commands, and of the values in commands, that feature level 5 added.
 pub fn level_5_actions() -> Vec<Action> {
-    let (service, sealed) = (Service::Backup, host_rows().0.sealed);
+    let service = Service::Backup;
+    let sealed = host_rows().0.sealed;
     let set =
         ConnectionSet { service, if_version: 253, sealed, is_new_account: false, told: vec![] };
     let purposes = [RestorePurpose::RealShop, RestorePurpose::Rehearsal, RestorePurpose::Unstated];
@@ -1260,7 +1289,8 @@ pub const fn closed_places() -> ClosedPlaces {
 /// Returns samples of the level 5 rows for time zone offsets, tax sums and the daily mail.
 pub fn order_desk_rows() -> (ZoneOffsets, TaxSums, Digest) {
     let zone = ZoneOffsets { zone: "Europe/Berlin".into(), offsets: vec![(Millis::new(300), 301)] };
-    let (currency, country) = (money(0).currency, Some(country()));
+    let currency = money(0).currency;
+    let country = Some(country());
     let group = TaxGroup { currency, country, rate: Some(302), is_refund: true, is_test: false };
     let lines = vec![TaxLine { group, gross: -303, tax: -304 }];
     let sums = TaxSums { from: Millis::new(305), since: Revision::new(306), lines };
@@ -1273,7 +1303,8 @@ pub fn order_desk_rows() -> (ZoneOffsets, TaxSums, Digest) {
 fn order_desk_actions() -> Vec<Action> {
     let (zone, _, digest) = order_desk_rows();
     let statement = || OrderWithdraw { id: ORDER, name: Sealed(vec![19; 40]), lines: Vec::new() };
-    let (email, mac) = (EmailIndex([20; 32]), [21; 32]);
+    let email = EmailIndex([20; 32]);
+    let mac = [21; 32];
     vec![
         Action::TransferAdd(TransferAdd {
             order: ORDER,
@@ -1349,7 +1380,8 @@ pub fn level_6_rows() -> (RestorePoint, StaleData, KeyCopy) {
         is_rehearsal: true,
         accepted: vec![OrderId::new(380)],
     };
-    let (since, shared_until) = (Millis::new(374), Some(Revision::new(375)));
+    let since = Millis::new(374);
+    let shared_until = Some(Revision::new(375));
     (point, StaleData { reason: "behind".into(), since, shared_until }, KeyCopy { version: 376 })
 }
 
@@ -1480,7 +1512,8 @@ pub const fn kept_number() -> KeptNumber {
 
 fn lost_order() -> Action {
     let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
-    let (address, pass) = (Some(ShipTo::Later), Pass::default());
+    let address = Some(ShipTo::Later);
+    let pass = Pass::default();
     let order = OrderCreate { id: ORDER, lines, address, expected_total: None, pass };
     let account =
         LostAccount { data_key: Sealed(vec![24; 66]), account: account(), mailbox: [25; 16] };
@@ -1493,7 +1526,9 @@ fn lost_order() -> Action {
 
 /// Returns samples of what feature level 6 added to the commands about orders.
 fn packing_actions() -> Vec<Action> {
-    let (id, address, pass) = (ORDER, Some(ShipTo::Later), Pass::default());
+    let id = ORDER;
+    let address = Some(ShipTo::Later);
+    let pass = Pass::default();
     let lines = vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }];
     let order = OrderCreate { id, lines, address: address.clone(), expected_total: None, pass };
     let wishes = WishlistOrder { id, address: address.clone(), expected_total: None, pass };
@@ -1567,7 +1602,8 @@ fn next_drop_actions() -> Vec<Action> {
 
 /// Returns samples of what feature level 6 added to the reports about payments.
 fn grace_actions() -> Vec<Action> {
-    let (state, reference) = (LinkState::OnHold, "398".into());
+    let state = LinkState::OnHold;
+    let reference = "398".into();
     let seen = ExternalOrderState { state, reference, number: None, total: Some(399), shop: None };
     let report = LinkReport { order: ORDER, link: 1, call: LinkCall::Close, seen, url: None };
     let reported = |report| {
@@ -1613,7 +1649,8 @@ pub fn level_6_order_rows(mut order: Order) -> (MailedOrder, ShortHoldEntry, For
         replaced_by: Some(OrderId::new(397)),
         ..order.extra
     };
-    let (returns, delivery_time) = (Some("Within 14 days.".into()), Some("2 days".into()));
+    let returns = Some("Within 14 days.".into());
+    let delivery_time = Some("2 days".into());
     (
         MailedOrder { mail: EffectId::new(396), order, is_resent: true },
         ShortHoldEntry { entry: ENTRY },

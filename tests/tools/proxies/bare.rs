@@ -71,7 +71,8 @@ fn browsers_get_secure_cookies_and_keep_their_session(proxy: &Proxy, node: &str)
 }
 
 fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, name: &str) {
-    let (stranger, local) = (Client::of(&proxy.address), Client::of(node));
+    let stranger = Client::of(&proxy.address);
+    let local = Client::of(node);
     let forger = |n| Client::of(&proxy.address).with(&format!("x-forwarded-for: 203.0.113.{n}"));
     assert!(!shows_stock(&stranger));
     until("a local program sees the stock", || shows_stock(&local).then_some(()));
@@ -89,7 +90,8 @@ fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, n
 fn a_bare_proxy_pass_is_safe_and_named_by_doctor() {
     let trusting = [SETTINGS, &["--set=limits.trusted_proxies=127.0.0.1"]].concat();
     let cluster = Cluster::start(&[(0, SETTINGS), (1, &trusting), (2, SETTINGS)]);
-    let (sale, buyers) = (cluster.sale(100, "2020-01-01T00:00:00Z"), cluster.customers(3));
+    let sale = cluster.sale(100, "2020-01-01T00:00:00Z");
+    let buyers = cluster.customers(3);
     let root = json!({
         "email": "root@example.com", "password": PASSWORD, "name": "Root", "phone": "01012345678"
     });
@@ -100,7 +102,8 @@ fn a_bare_proxy_pass_is_safe_and_named_by_doctor() {
     let versions = ["1.0", "1.0", "1.1"].into_iter().enumerate();
     let proxies = versions.map(|(node, version)| {
         let more = format!("proxy_http_version {version}; proxy_set_header Connection close;");
-        let (proxy, address) = (nginx(cluster.api(node), &more), cluster.api(node));
+        let proxy = nginx(cluster.api(node), &more);
+        let address = cluster.api(node);
         assert!(!doctor(&cluster, node).contains("proxy"));
         browsers_get_secure_cookies_and_keep_their_session(&proxy, address);
         strangers_are_limited_and_local_programs_are_not(&proxy, address, cluster.name(node));

@@ -132,7 +132,9 @@ impl Stream {
 }
 
 fn read_until(mut socket: &TcpStream, end: &str) -> String {
-    let (mut read, mut byte, deadline) = (Vec::new(), [0], Instant::now() + PATIENCE);
+    let mut read = Vec::new();
+    let mut byte = [0];
+    let deadline = Instant::now() + PATIENCE;
     while !read.ends_with(end.as_bytes()) {
         let goes_on = socket.read_exact(&mut byte).is_ok() && Instant::now() < deadline;
         assert!(goes_on, "no {end:?} in {:?}", String::from_utf8_lossy(&read));

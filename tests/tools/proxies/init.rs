@@ -12,7 +12,9 @@ use crate::support::transcript::own_host;
 #[test]
 fn each_proxy_of_init_reaches_three_hosts_over_tls() {
     let here = tempfile::tempdir().expect("a directory");
-    let (here, hosts, (_, ports)) = (here.path(), [(); 3].map(|()| own_host()).join(","), ports());
+    let here = here.path();
+    let hosts = [(); 3].map(|()| own_host()).join(",");
+    let (_, ports) = ports();
     let init = |proxy: &str| {
         let rest = format!("--url http://127.0.0.1:8080 --hosts {hosts} {ports} --json");
         let printed = ok(here, &format!("init --dir {proxy} --proxy {proxy} {rest}"));

@@ -116,7 +116,8 @@ fn a_node_without_a_leader_answers(proxy: &Proxy) {
 #[test]
 fn the_shipped_configurations_carry_a_shop_through_the_loss_of_a_node() {
     let mut cluster = Cluster::start(&[(0, SETTINGS), (1, SETTINGS), (2, SETTINGS)]);
-    let (sale, buyers) = (cluster.sale(100, "2020-01-01T00:00:00Z"), cluster.customers(9));
+    let sale = cluster.sale(100, "2020-01-01T00:00:00Z");
+    let buyers = cluster.customers(9);
     let nodes = [0, 1, 2].map(|at| cluster.api(at));
     let proxies = Kind::ALL.map(|kind| Proxy::start(kind, &kind.shipped(nodes)));
     let victim = (cluster.leader() + 1) % 3;

@@ -73,8 +73,10 @@ pub(super) struct Proxy {
 impl Proxy {
     /// With a configuration that listens on port 8080, which is replaced by a free one.
     pub(super) fn start(kind: Kind, config: &str) -> Self {
-        let (directory, port) = (tempfile::tempdir().expect("a directory"), free_ports(1)[0]);
-        let (here, address) = (directory.path(), format!("127.0.0.1:{port}"));
+        let directory = tempfile::tempdir().expect("a directory");
+        let port = free_ports(1)[0];
+        let here = directory.path();
+        let address = format!("127.0.0.1:{port}");
         let config = kind.confine(&config.replace(":8080", &format!(":{port}")));
         std::fs::write(here.join("config"), config).expect("the file");
         let log = std::fs::File::create(here.join("log")).expect("a log");

@@ -64,7 +64,8 @@ impl<'a> Reader<'a> {
         fields: &'a mut Fields,
         report: &'a mut Report,
     ) -> Self {
-        let (shop, words) = (profile.currency, table.header.title("price").unwrap_or_default());
+        let shop = profile.currency;
+        let words = table.header.title("price").unwrap_or_default();
         let regular = table.header.unread().find(|it| it.1.eq_ignore_ascii_case("regular price"));
         let regular_price =
             regular.filter(|_| words.to_lowercase().starts_with("sale")).map(|it| it.0);
@@ -221,7 +222,8 @@ impl<'a> Reader<'a> {
     /// regular price, returns the regular price instead. Notes in the report when a sale price is
     /// used that differs from the regular price.
     fn price_cell<'l>(&mut self, line: &'l Line, column: &str) -> Option<&'l str> {
-        let (own, regular) = (line.filled(column), self.regular_price.and_then(|it| line.at(it)));
+        let own = line.filled(column);
+        let regular = self.regular_price.and_then(|it| line.at(it));
         match (own, regular) {
             (Some(own), Some(regular)) if amount(own) != Some(0) => {
                 if amount(own) != amount(regular) {
@@ -238,7 +240,8 @@ impl<'a> Reader<'a> {
     /// cell. A date alone is invalid, and so is a local time if the shop has no time zone, or if
     /// clocks skip or repeat that time.
     pub(super) fn time(&mut self, line: &Line, column: &str) -> Option<Millis> {
-        let (zone, now) = (self.zone.clone(), self.now);
+        let zone = self.zone.clone();
+        let now = self.now;
         self.value(line, column, "invalid", |cell| {
             match time::read(cell).map_err(|it| it.to_string())? {
                 Time::Instant(at) => Ok(at),

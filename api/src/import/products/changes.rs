@@ -57,7 +57,8 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     let extra = &product.extra;
     let is_variant = extra.parent.is_some();
     let mut diff = Diff { is_variant, columns: Vec::new(), differs_from_parent: false };
-    let (description, image_url) = (entry.description.as_deref(), entry.image_url.as_deref());
+    let description = entry.description.as_deref();
+    let image_url = entry.image_url.as_deref();
     let options = Some(&entry.options).filter(|options| !options.is_empty());
 
     let tax = entry.tax_basis_points.map(Some);
@@ -111,7 +112,8 @@ pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     for flag in PRODUCT_FLAGS.iter().filter(|_| product.extra.parent.is_none()) {
         entry.flags.get(flag.name).inspect(|value| (flag.set)(&mut flags, **value));
     }
-    let (entry, mut old) = (entry.clone(), product.clone());
+    let entry = entry.clone();
+    let mut old = product.clone();
     flags.apply(&mut old);
     let options = Some(entry.options).filter(|options| !options.is_empty());
     let is_named = old.extra.parent.is_none();

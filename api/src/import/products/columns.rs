@@ -93,7 +93,8 @@ pub(super) const BY_SKU: Layout = layout!([SKU], [NAME, PRICE, ID]);
 /// missing column. With `creates_by_name`, also fails if the file has none of the columns `stock`,
 /// `product_id` and `sku`.
 pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem> {
-    let (header, mut fields) = (&table.header, Fields::default());
+    let header = &table.header;
+    let mut fields = Fields::default();
     let at = sheet::pointer(header.number);
     for title in &table.unknown {
         let columns = BY_NAME.required.iter().chain(BY_NAME.optional).map(|column| column.name);
@@ -119,14 +120,16 @@ fn is_misspelled(title: &str, name: &str) -> bool {
     let letters = |text: &str| -> Vec<char> {
         text.to_lowercase().chars().filter(|c| c.is_alphanumeric()).collect()
     };
-    let (title, name) = (letters(title), letters(name));
+    let title = letters(title);
+    let name = letters(name);
     let same = title.iter().zip(&name).take_while(|(a, b)| a == b).count();
     // In a short name, one changed letter makes a different word.
     name.len() >= 5
         && match (&title[same..], &name[same..]) {
             ([a, b, title @ ..], [c, d, name @ ..]) if (a, b, title) == (d, c, name) => true,
             (title, name) => {
-                let (title_rest, name_rest) = (title.get(1..), name.get(1..));
+                let title_rest = title.get(1..);
+                let name_rest = name.get(1..);
                 title_rest == name_rest || title_rest == Some(name) || Some(title) == name_rest
             }
         }

@@ -240,7 +240,8 @@ impl Column {
 
     /// Returns a warning if this cell may affect the product's visibility, price or options.
     fn doubt(&self, line: &Line, cell: &str) -> Option<Note> {
-        let (word, said) = (cell.to_lowercase(), flag::read(cell).ok());
+        let word = cell.to_lowercase();
+        let said = flag::read(cell).ok();
         let hides = visibility::is_hiding(&word);
         let price = amount(line.cell("price")).unwrap_or_default();
         let other = amount(cell).filter(|it| *it > 0 && *it != price);

@@ -77,7 +77,8 @@ fn tag_length(html: &str) -> Option<usize> {
     if html.starts_with("<!--") {
         return html.find("-->").map(|end| end + 3);
     }
-    let (mut quote, mut last) = (None, '<');
+    let mut quote = None;
+    let mut last = '<';
     for (at, c) in html.char_indices() {
         match (quote, c) {
             (None, '>') => return Some(at + 1),

@@ -108,7 +108,8 @@ pub(super) fn product_of(rows: &ReadView, entry: &Entry) -> Option<Arc<Product>>
 /// The product that has this SKU.
 pub(super) fn owner_of(rows: &ReadView, sku: &str) -> Option<ProductId> {
     let key = sku_key(sku);
-    let (first, last) = ((key, ProductId::new(0)), (key, ProductId::new(u128::MAX)));
+    let first = (key, ProductId::new(0));
+    let last = (key, ProductId::new(u128::MAX));
     rows.scan::<ProductsBySku>(first, last, 1).pop().map(|(_, id)| id)
 }
 
@@ -192,7 +193,8 @@ fn by_name(
     fields: &mut Fields,
 ) -> Option<Target> {
     let product = products.front()?;
-    let (name, id) = (&product.name, product.id);
+    let name = &product.name;
+    let id = product.id;
     let detail = match (products.len(), same_name) {
         (1, SameName::Update) => return Some(Target::Named(product.clone())),
         (1, _) => {

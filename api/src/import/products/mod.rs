@@ -71,7 +71,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     };
     let has_our_titles =
         file.columns.iter().all(|it| it.field.as_deref().is_none_or(|field| field == it.title));
-    let (now, is_dry_run) = (call.now(), step::is_dry_run(&call)?);
+    let now = call.now();
+    let is_dry_run = step::is_dry_run(&call)?;
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file.clone());
         let refusal = |problem| sheet::refusal(problem, &file);

@@ -32,9 +32,11 @@ enum Parent {
 }
 
 pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
-    let (mut families, mut variants) = (Vec::new(), Vec::new());
+    let mut families = Vec::new();
+    let mut variants = Vec::new();
     let mut places = BTreeMap::new();
-    let (mut entries, mut named) = (Vec::new(), None);
+    let mut entries = Vec::new();
+    let mut named = None;
     for (at, line) in table.lines.iter().enumerate() {
         // A name that is written once holds for the variants below it.
         let is_variant = ["options", "option1_value"].iter().any(|it| line.filled(it).is_some());
@@ -57,8 +59,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
             variants.push((parent, entry));
             continue;
         }
-        let (sku, name) =
-            (entry.sku.clone().map(Parent::Sku), entry.name.clone().map(Parent::Name));
+        let sku = entry.sku.clone().map(Parent::Sku);
+        let name = entry.name.clone().map(Parent::Name);
         for key in [entry.id.map(Parent::Id), sku, name].into_iter().flatten() {
             places.entry(key).or_insert(families.len());
         }
@@ -102,8 +104,8 @@ fn lists_options_of(line: &Line, next: &Line) -> bool {
 /// `line`. Returns `None` if either is missing or invalid. Reports an invalid amount to `reader`.
 fn with_surcharge(line: &Line, named: &Line, reader: &mut Reader<'_>) -> Option<Money> {
     line.filled("surcharge")?;
-    let (base, more) =
-        (reader.price(named, "price", false)?, reader.price(line, "surcharge", false)?);
+    let base = reader.price(named, "price", false)?;
+    let more = reader.price(line, "surcharge", false)?;
     Some(Money { amount: base.amount.saturating_add(more.amount), ..base })
 }
 

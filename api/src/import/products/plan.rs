@@ -58,7 +58,8 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
         Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),
         target => target,
     };
-    let (head, has_variants) = (&mut family.head, !family.variants.is_empty());
+    let head = &mut family.head;
+    let has_variants = !family.variants.is_empty();
     let keeps_edits = matches!(target, Target::Repeated(_));
     let parent = match target {
         Target::Unclear => None,

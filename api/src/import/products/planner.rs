@@ -36,7 +36,9 @@ pub(super) struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     pub(super) fn new(rows: &'a ReadView, fields: &'a mut Fields, report: &'a mut Report) -> Self {
-        let (ids, skus, planned) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let ids = BTreeMap::new();
+        let skus = BTreeMap::new();
+        let planned = BTreeMap::new();
         Self { rows, fields, report, ids, skus, planned, steps: Vec::new() }
     }
 

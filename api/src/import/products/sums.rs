@@ -45,9 +45,11 @@ pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>)
     let name = |entry: &Entry| entry.name.clone().unwrap_or_default();
     let goods = entries.iter().map(|(_, entry)| entry).filter(|entry| !is_label(&name(entry)));
     let all = goods.fold(Sum::default(), Sum::plus);
-    let (mut above, mut section) = (Sum::default(), Sum::default());
+    let mut above = Sum::default();
+    let mut section = Sum::default();
     entries.retain(|(line, entry)| {
-        let (name, is_last) = (name(entry), Some(entry.line) == last);
+        let name = name(entry);
+        let is_last = Some(entry.line) == last;
         let matches = |lines| above.matches(entry, lines).max(section.matches(entry, lines));
         let (is_certain, is_likely) = if entry.id.is_some() || entry.sku.is_some() {
             (false, false)

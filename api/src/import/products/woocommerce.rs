@@ -66,7 +66,8 @@ pub(super) fn has_types(table: &Table) -> bool {
 }
 
 pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<Family> {
-    let (mut families, mut variations) = (Vec::new(), Vec::new());
+    let mut families = Vec::new();
+    let mut variations = Vec::new();
     let mut parents = BTreeMap::new();
     let has_types = has_types(table);
     // Types may be translated, so a line that names a parent is a variation unless its type says otherwise.

@@ -101,7 +101,8 @@ impl Connections {
     /// Reconnection times are evenly spaced, so the delay grows with the number of clients, up to
     /// `RECONNECT_WAIT_MAX`.
     pub(crate) fn book_reconnection(&self, max: usize) -> Option<Duration> {
-        let (mut state, now) = (self.state.lock(), Instant::now());
+        let mut state = self.state.lock();
+        let now = Instant::now();
         if state.open <= max - max / 10 {
             return None;
         }
@@ -156,7 +157,8 @@ impl Slots {
 
     /// Builds the slots of a port that serves only health checks and metrics.
     pub(crate) fn of_health_port() -> Self {
-        let (connections, scope) = (Arc::default(), Scope::HealthPort);
+        let connections = Arc::default();
+        let scope = Scope::HealthPort;
         Self { connections, max: SPARE_SLOTS, scope, per_client: None }
     }
 
@@ -169,7 +171,8 @@ impl Slots {
     /// per-client limit or the peer is exempt. Trusted proxies are exempt, and so are local clients
     /// unless `limits.loopback` is set.
     fn counted(&self, peer: IpAddr) -> Option<IpAddr> {
-        let ((_, limits), peer) = (self.per_client.as_ref()?, peer.to_canonical());
+        let (_, limits) = self.per_client.as_ref()?;
+        let peer = peer.to_canonical();
         (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
     }
 
@@ -249,7 +252,8 @@ impl Slots {
     /// busy, so it cannot be evicted yet. `scope` says which requests it may make, and `address` is
     /// the one it was counted against, if any.
     fn slot(&self, scope: Scope, address: Option<IpAddr>) -> Slot {
-        let (connections, eviction) = (Arc::clone(&self.connections), Arc::default());
+        let connections = Arc::clone(&self.connections);
+        let eviction = Arc::default();
         Slot { connections, scope, address, eviction, activity: Some(Activity::Busy), number: None }
     }
 }
@@ -289,7 +293,8 @@ impl Slot {
             Activity::Idle(_) => Inactivity::Idle,
             Activity::Stalled => Inactivity::Stalled,
         };
-        let (address, eviction) = (self.address, self.eviction());
+        let address = self.address;
+        let eviction = self.eviction();
         self.number =
             Some(state.add_evictable(Evictable { why, since: Instant::now(), address, eviction }));
     }

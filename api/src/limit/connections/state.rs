@@ -107,7 +107,8 @@ impl State {
     /// Lists a connection as one that may be closed, and returns its number.
     pub(super) fn add_evictable(&mut self, evictable: Evictable) -> u64 {
         self.last_number += 1;
-        let (number, why) = (self.last_number, evictable.why);
+        let number = self.last_number;
+        let why = evictable.why;
         self.idle.extend((why == Inactivity::Idle).then_some(number));
         self.evictable_by_client.extend(clients(evictable.address).map(|it| (it, why, number)));
         self.evictable.insert(number, evictable);

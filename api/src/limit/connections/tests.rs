@@ -105,7 +105,8 @@ async fn a_full_node_closes_the_stalled_then_the_idle_connections_of_its_largest
     let slots = slots(2 * LARGE + 5, 1000);
     let many =
         |peer, count| -> Vec<_> { (0..count).map(|_| take(&slots, peer).unwrap()).collect() };
-    let (mut buyer, mut large) = (many("192.0.2.1", 2), many("192.0.2.2", LARGE));
+    let mut buyer = many("192.0.2.1", 2);
+    let mut large = many("192.0.2.2", LARGE);
     let mut largest = many("2001:db8::1", LARGE + 3);
     buyer[0].set(Activity::Idle(1));
     buyer[1].set(Activity::Stalled);

@@ -22,7 +22,8 @@ impl Call {
         &self,
         is_used: impl Fn(&str) -> bool,
     ) -> Result<(), Problem> {
-        let (operation, node) = (self.route.operation, &self.app.node);
+        let operation = self.route.operation;
+        let node = &self.app.node;
         let missing = || operation.missing_feature(node.level(), &is_used);
         // Levels only rise, so only a refusal needs current rows.
         if operation.features.is_empty() || missing().is_none() {

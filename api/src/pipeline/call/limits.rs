@@ -53,7 +53,8 @@ impl Call {
     /// Counts a request that asks for a code or enters one, and fails if this client has sent too many
     /// for this e-mail address.
     pub(crate) fn limit_repeats(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
-        let (limits, budget) = (&self.app.limits, self.route.budget);
+        let limits = &self.app.limits;
+        let budget = self.route.budget;
         let checked =
             self.address.and_then(|client| limits.check_repeat(budget, (email, device), client.ip));
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)

@@ -37,11 +37,14 @@ impl Call {
         build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
     ) -> Result<ApiResponse, Problem> {
         self.ensure_consistency().await?;
-        let (operation, path_id, query) = (self.route.operation.name, &*self.path_id, &self.query);
+        let operation = self.route.operation.name;
+        let path_id = &*self.path_id;
+        let query = &self.query;
         let is_staff = self.caller.is_some_and(Caller::sees_hidden);
         let is_typed = self.accepts_typed;
         let key = (!is_staff).then_some(CacheKey { operation, path_id, query, is_typed });
-        let (cache, now) = (&self.app.responses, self.now());
+        let cache = &self.app.responses;
+        let now = self.now();
         if let Some(kept) =
             key.and_then(|key| cache.get(key, self.app.node.applied().revision, now))
         {

@@ -41,7 +41,8 @@ impl Call {
         list: ListName,
         filters: &[&str],
     ) -> Result<PageRequest<P>, Problem> {
-        let (direction, limit) = (self.query.direction()?, self.query.limit()?);
+        let direction = self.query.direction()?;
+        let limit = self.query.limit()?;
         let list = list.filters(&self.query, filters).direction(direction);
         let after = list.after(&self.app.keys, self.query.get("cursor"))?;
         Ok(PageRequest { list, direction, after, limit })

@@ -38,7 +38,8 @@ routes! {
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
-    let (NewBenchAccount { address }, mut fields) = (call.json()?, Fields::default());
+    let NewBenchAccount { address } = call.json()?;
+    let mut fields = Fields::default();
     let address = clean_address(address, "/address", call.default_country(), &mut fields);
     fields.finish()?;
     let id = UserId::new(rand::random());
@@ -48,14 +49,16 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let (code, mac) = CodeScope::sign_up(index).draw(&call)?;
     let template = Template::SignUpCode { code: code.as_str().to_owned() };
     let (effect, letter) = sealed_letter(&call, &email, call.language(), template)?;
-    let (purpose, proof) = (CodePurpose::SignUp, rand::random());
+    let purpose = CodePurpose::SignUp;
+    let proof = rand::random();
     let request = EmailCodeRequest { purpose, email: index, mac, effect, letter };
     propose(Action::EmailCodeRequest(request)).await?;
     propose(Action::EmailCodeConfirm(EmailCodeConfirm { email: index, mac, proof })).await?;
 
     let hash = || call.app.passwords.hash(format!("{:x}", rand::random::<u128>()));
     let hash = PASSWORD_HASH.get_or_try_init(hash).await?;
-    let (keys, address_id) = (&call.app.keys, AddressId::new(Uuid::now_v7().as_u128()));
+    let keys = &call.app.keys;
+    let address_id = AddressId::new(Uuid::now_v7().as_u128());
     let key = DataKey::draw(keys, id)?;
     let profile = Profile { name: address.recipient.clone(), phone: address.phone.clone() };
     let account = account::seal(keys, &key, (&email, index), &profile, hash, call.language())?;

@@ -40,15 +40,16 @@ impl CodeScope {
         user: UserId,
         opened: &UnlockedAccount<'_>,
     ) -> Result<Self, Problem> {
-        let (password_version, from) = (opened.account.password_version, opened.email()?);
+        let password_version = opened.account.password_version;
+        let from = opened.email()?;
         let context = format!("email_change {user} {password_version} {}", from.as_str());
         Ok(Self { purpose: CodePurpose::EmailChange, email, address: email, context })
     }
 
     /// Returns the scope of a sign-in code for this address, which belongs to `mailbox`.
     pub(super) fn sign_in(mailbox: Digest, (address, index): (&EmailAddress, EmailIndex)) -> Self {
-        let (email, context) =
-            (SignInCode::row_index(mailbox), format!("sign_in {}", address.as_str()));
+        let email = SignInCode::row_index(mailbox);
+        let context = format!("sign_in {}", address.as_str());
         Self { purpose: CodePurpose::SignIn, email, address: index, context }
     }
 

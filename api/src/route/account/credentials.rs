@@ -136,7 +136,8 @@ pub(crate) async fn verify_password(
     opened: Option<&UnlockedAccount<'_>>,
     password: Password,
 ) -> Result<Option<Sealed>, Problem> {
-    let (now, slot) = (call.now(), LoginFailures::slot_of(email, device));
+    let now = call.now();
+    let slot = LoginFailures::slot_of(email, device);
     let failures = call.app.node.read(|rows| rows.get::<LoginFailures>(slot))?;
     if let Some(until) = failures.and_then(|row| row.wait(now)) {
         return Err(Problem::new(Code::LoginThrottled).retry_from(until, now));

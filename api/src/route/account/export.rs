@@ -52,7 +52,8 @@ const EXPORT_STEP: usize = 100;
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
     let caller = call.caller()?;
-    let (id, down) = (caller.id, Direction::Descending);
+    let id = caller.id;
+    let down = Direction::Descending;
     let read = call.read(|rows| {
         let user = rows.get::<User>(id);
         let addresses = rows.addresses(id, down, None, ADDRESSES_MAX).items;
@@ -67,7 +68,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         (user, addresses, wishes, places, rows.sessions(id, down, None, SESSIONS_MAX).items)
     });
     let Read { value: (user, addresses, wishes, places, logins), revision } = read.await?;
-    let (keys, now) = (&call.app.keys, call.now());
+    let keys = &call.app.keys;
+    let now = call.now();
     let owner = DataKey::of(keys, user.as_deref())?;
     let address = |row: &Arc<Address>| {
         let body = open_address(owner.as_ref(), &row.body, row.id)?;
@@ -118,7 +120,8 @@ fn reminders_of(rows: &ReadView, customer: UserId) -> Vec<ReminderBody> {
 /// orders once it has more than `EXPORTED_ORDERS_MAX`.
 async fn orders_of(call: &Call, customer: UserId) -> Result<Vec<Arc<Order>>, Problem> {
     let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
-    let (mut orders, mut after) = (Vec::new(), None);
+    let mut orders = Vec::new();
+    let mut after = None;
     // In steps, so that other requests are served in between.
     loop {
         let page = |rows: &ReadView| rows.orders(filter, Direction::Descending, after, EXPORT_STEP);

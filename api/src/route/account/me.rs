@@ -134,7 +134,8 @@ async fn changed(
 }
 
 async fn erase(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, if_version) = (call.caller()?.id, call.if_match_sent()?);
+    let id = call.caller()?.id;
+    let if_version = call.if_match_sent()?;
     let reply = call.propose(Action::UserErase(UserErase { id, if_version })).await?;
     call.wrote(&(), &reply)
 }
@@ -216,14 +217,16 @@ pub(crate) async fn sessions_of(call: &Call, id: UserId) -> Result<ApiResponse, 
         (rows.sessions(id, direction, after, limit), user)
     });
     let Read { value: (page, user), revision } = read.await?;
-    let (now, current) = (call.now(), call.caller()?.session);
+    let now = call.now();
+    let current = call.caller()?.session;
     let open = page.items.iter().filter(|session| session.is_open(user.as_deref(), now));
     let items: Vec<_> = open.map(|session| SessionBody::of(session, current)).collect();
     call.page(&list, &items, page.next.as_ref(), revision)
 }
 
 async fn end_session(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, user): (SessionId, _) = (call.id()?, call.caller()?.id);
+    let id: SessionId = call.id()?;
+    let user = call.caller()?.id;
     let reply = call.propose(Action::SessionClose(SessionClose { id, user })).await?;
     call.wrote(&(), &reply)
 }

@@ -84,10 +84,12 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let device = device::read(&call, (&address, email), device_token.as_deref())?;
     call.limit_repeats(email, device)?;
     let code = typed(&call, (&address, email), &code).await?;
-    let (keys, ring, user) = (&call.app.keys, call.ring()?, UserId::new(Uuid::now_v7().as_u128()));
+    let keys = &call.app.keys;
+    let ring = call.ring()?;
+    let user = UserId::new(Uuid::now_v7().as_u128());
     // Prepare a new account in any case: only the rules can tell whether one exists.
-    let (key, profile) =
-        (DataKey::draw(keys, user)?, Profile { name: String::new(), phone: String::new() });
+    let key = DataKey::draw(keys, user)?;
+    let profile = Profile { name: String::new(), phone: String::new() };
     let ask = SignIn {
         code,
         session: SessionId::new(Uuid::now_v7().as_u128()),

@@ -46,12 +46,14 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let Outcome::Done(Done::AccessCodes { batch, .. }) = reply.outcome else {
         return Err(unexpected(&reply));
     };
-    let (sale_id, codes) = (sale.to_string(), codes(keys, batch, count).collect());
+    let sale_id = sale.to_string();
+    let codes = codes(keys, batch, count).collect();
     call.wrote(&AccessCodesBody { object: "access_codes".into(), sale_id, uses, codes }, &reply)
 }
 
 async fn revoke(call: Call) -> Result<ApiResponse, Problem> {
-    let (sale, NewRevocation { codes }) = (call.id()?, call.json()?);
+    let sale = call.id()?;
+    let NewRevocation { codes } = call.json()?;
     fields::require(field::check().range("/codes", codes.len(), 1..=CODES_MAX))?;
     let ring = call.ring()?;
     // An empty text gets the default hash, which matches no code of the sale.

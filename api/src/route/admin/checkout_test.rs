@@ -28,7 +28,8 @@ routes! {
 }
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, NewCheckoutTest { order }): (SaleId, _) = (call.id()?, call.json()?);
+    let id: SaleId = call.id()?;
+    let NewCheckoutTest { order } = call.json()?;
     let sale = call.read_current(|rows| SampleSale::of(rows, id, order)).await?.value;
     let sale = sale.ok_or_else(|| Problem::new(Code::NotFound))?;
     let mut report = call.app.options.payments.test_checkout(&sale).await.map_err(|failure| {

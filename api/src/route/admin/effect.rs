@@ -113,7 +113,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         Some("payment") => Some(Lane::Payment),
         Some(_) => return Err(Problem::field("/query/kind", "invalid", "must be mail or payment")),
     };
-    let (list, now) = (ListName::new("effects"), call.now());
+    let list = ListName::new("effects");
+    let now = call.now();
     let PageRequest { list, direction, after, limit } = call.page_of(list, &["state", "kind"])?;
     let read = call.read(|rows| {
         let page = rows.effects(failed, direction, after, limit);
@@ -125,7 +126,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     });
     let Read { value: (items, next), revision } = read.await?;
     let next_cursor = next.and_then(|place| list.cursor(&call.app.keys, &place));
-    let (node, options) = (call.app.node.name(), &call.app.options);
+    let node = call.app.node.name();
+    let options = &call.app.options;
     let mail = options.mailer.as_ref().map(|mailer| ("mail", mailer.breaker()));
     let offered = Provider::ALL.into_iter().filter(|provider| options.payments.offers(*provider));
     let payments = offered.map(|provider| (provider.as_str(), options.payments.view(provider)));

@@ -94,7 +94,8 @@ fn unread_of(
     after: Option<EventPosition>,
     limit: usize,
 ) -> EventPage {
-    let (mut found, order) = (unread(view, after, SEARCHED_MAX), order.to_string());
+    let mut found = unread(view, after, SEARCHED_MAX);
+    let order = order.to_string();
     found.items.retain(|(_, event)| event.is_about(&order));
     if found.items.len() > limit {
         found.items.truncate(limit);
@@ -182,7 +183,9 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     let now = EventPosition::end_of(read.revision);
     let caller = call.caller()?;
     let place = call.app.streams.enter(Some(caller), call.address)?;
-    let (app, route, after) = (Arc::clone(&call.app), call.route, after.unwrap_or(now));
+    let app = Arc::clone(&call.app);
+    let route = call.route;
+    let after = after.unwrap_or(now);
     let follower = Follower { app, route, caller, after, has_begun: false };
     let end = call.app.end_of_streams();
     let body = stream::body(place, end, follower, |mut follower: Follower| async {
@@ -231,8 +234,8 @@ impl Follower {
                 );
             }
             if page.next.is_none() {
-                let (next, wait) =
-                    (Revision::new(applied.get().saturating_add(1)), heartbeat_at - Instant::now());
+                let next = Revision::new(applied.get().saturating_add(1));
+                let wait = heartbeat_at - Instant::now();
                 drop(self.app.node.wait_applied(next, wait).await);
                 tokio::time::sleep_until(heartbeat_at.min(Instant::now() + PAUSE)).await;
             }

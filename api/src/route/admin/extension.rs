@@ -75,7 +75,8 @@ async fn extend_sale(call: Call) -> Result<ApiResponse, Problem> {
         ExtensionLength::Until(at) => (Some(rfc3339::format(*at)), None),
         ExtensionLength::Add(ms) => (None, Some(ms / 1000)),
     };
-    let (sale_id, revision) = (sale.to_string(), reply.decided.revision.get());
+    let sale_id = sale.to_string();
+    let revision = reply.decided.revision.get();
     let mut later_orders = None;
     if let ExtensionLength::Until(at) = *more {
         let count = call.read_applied(|rows| count_later_than(rows, *sale, at, COUNTED_MAX))?.value;

@@ -205,7 +205,8 @@ const INDEX_STEP: usize = 4096;
 /// Counts the users whose data key is encrypted with this version of the master key.
 async fn users_with(call: &Call, number: u32) -> Result<u64, Problem> {
     let last = (number, UserId::new(u128::MAX));
-    let (mut first, mut count) = ((number, UserId::new(0)), 0);
+    let mut first = (number, UserId::new(0));
+    let mut count = 0;
     loop {
         let read = |rows: &ReadView| rows.scan::<UsersByMaster>(first, last, INDEX_STEP);
         let found = call.app.node.read(read)?;

@@ -76,7 +76,8 @@ fn checked(subject: &str, text: &str) -> Result<(String, String), Problem> {
 }
 
 async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
-    let (target, NewMessage { to, subject, text }) = (target(&call)?, call.json()?);
+    let target = target(&call)?;
+    let NewMessage { to, subject, text } = call.json()?;
     let (subject, text) = checked(&subject, &text)?;
     let id = MessageId::new(Uuid::now_v7().as_u128());
     let message = MessageSend { id, target, to: to.into(), subject, text };
@@ -84,7 +85,8 @@ async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
 }
 
 async fn stop(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let EmptyBody {} = call.json()?;
     act(&call, Action::MessageStop(MessageStop { id })).await
 }
 
@@ -114,7 +116,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let MessageTest { subject, text } = call.json()?;
-    let (message, caller) = (checked(&subject, &text)?, call.caller()?.id);
+    let message = checked(&subject, &text)?;
+    let caller = call.caller()?.id;
     let (user, shop) = call.read_applied(|view| (view.get::<User>(caller), view.shop()))?.value;
     let account = user.as_ref().and_then(|user| UnlockedAccount::of(&call.app.keys, user).ok()?);
     let to = account.and_then(|account| account.email().ok()).ok_or_else(|| {
@@ -149,7 +152,9 @@ async fn audience(call: Call, target: Target) -> Result<ApiResponse, Problem> {
         PoolId::Product(id) => line.is_of(id),
     };
     let level = call.app.node.level();
-    let (mut buyers, mut called_off, mut after) = (BTreeSet::new(), BTreeSet::new(), None);
+    let mut buyers = BTreeSet::new();
+    let mut called_off = BTreeSet::new();
+    let mut after = None;
     loop {
         let page =
             call.read_applied(|view| view.orders(filter, Direction::Ascending, after, PAGE_ROWS))?;

@@ -145,8 +145,8 @@ async fn add_before_level_5(
     let is_summed = |view: &ReadView, it: &Transaction| {
         view.get::<TaxSums>(quarter_of(it.at)).is_some_and(|row| row.since <= it.stamp.revision)
     };
-    let (stored_from, mut next) =
-        (transaction::stored_from(call).await?, Some(Place::Rebuilt(None)));
+    let stored_from = transaction::stored_from(call).await?;
+    let mut next = Some(Place::Rebuilt(None));
     while let Some(place) = next {
         let read = call.read_applied(|view| {
             let (page, next) = transaction::page(view, place, stored_from, until);

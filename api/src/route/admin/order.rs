@@ -157,8 +157,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let read = read_order(&call, id, None).await?;
     let order = read.value;
-    let (mut body, reader) =
-        (shown(&call, &order)?, (Reader::Staff, call.caller()?.actor(Role::Admin)));
+    let mut body = shown(&call, &order)?;
+    let reader = (Reader::Staff, call.caller()?.actor(Role::Admin));
     call.read_applied(|view| add_actions(view, &order, reader, call.now(), &mut body))?;
     Ok(call.shown(&body, read.revision)?.tagged(order.row.version))
 }
@@ -284,7 +284,8 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn deliver(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, DeliveryReport { delivered_at }) = (call.order_id().await?, call.json()?);
+    let id = call.order_id().await?;
+    let DeliveryReport { delivered_at } = call.json()?;
     let mut fields = Fields::default();
     let action = match delivered_at.map(|text| fields.instant("/delivered_at", &text)) {
         Some(at) => Action::OrderDeliverAt(OrderDeliverAt { id, at }),
@@ -304,7 +305,8 @@ async fn receive(call: Call) -> Result<ApiResponse, Problem> {
         extra: ReturnReceiveExtra::default(),
     };
     if let Some(lines) = lines {
-        let (mut units, mut conditions) = (Vec::new(), Vec::new());
+        let mut units = Vec::new();
+        let mut conditions = Vec::new();
         for (at, line) in lines.into_iter().enumerate() {
             conditions
                 .extend(fields.required(&format!("/lines/{at}/restock"), line.restock.or(restock)));

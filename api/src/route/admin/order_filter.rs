@@ -187,7 +187,8 @@ impl OrderSearch {
 
 /// Returns today's date in the shop's time zone.
 pub(crate) fn today(call: &Call) -> Result<Date, Problem> {
-    let (zone, now) = (call.read_applied(zone_of)?.value, call.now());
+    let zone = call.read_applied(zone_of)?.value;
+    let now = call.now();
     let offset =
         jiff::Timestamp::from_millisecond(now.get()).map_or(0, |at| zone.to_offset(at).seconds());
     Ok(Date::of(now.plus(i64::from(offset) * 1_000)))
@@ -217,7 +218,8 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
 /// Derives a customer's id from the query parameters `issuer` and `external_subject`. Returns
 /// `None` if neither was sent, and fails if only `issuer` was.
 fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
-    let (issuer, subject) = (call.query.get("issuer"), call.query.get("external_subject"));
+    let issuer = call.query.get("issuer");
+    let subject = call.query.get("external_subject");
     let Some(subject) = subject else {
         let detail = "must be sent with issuer";
         let missing = || Problem::field("/query/external_subject", "required", detail);

@@ -97,7 +97,8 @@ fn new_account(
 
 /// Returns the customer whom the body names by id, or by their subject at an issuer.
 fn named(call: &Call, body: &NewOrderFor) -> Result<Customer, Problem> {
-    let (id, subject) = (body.customer_id.as_deref(), body.external_subject.as_deref());
+    let id = body.customer_id.as_deref();
+    let subject = body.external_subject.as_deref();
     Customer::named(call, ("customer_id", id), body.issuer.as_deref(), subject)
 }
 

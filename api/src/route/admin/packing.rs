@@ -35,12 +35,14 @@ async fn pack(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn unpack(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EmptyBody {}) = (call.order_id().await?, call.json()?);
+    let id = call.order_id().await?;
+    let EmptyBody {} = call.json()?;
     act(&call, Action::OrderUnpack(OrderUnpack { id })).await
 }
 
 async fn reject(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, CancellationRejection { reason }) = (call.order_id().await?, call.json()?);
+    let id = call.order_id().await?;
+    let CancellationRejection { reason } = call.json()?;
     let mut fields = Fields::default();
     let command = CancellationReject { id, reason: fields.tidy("/reason", &reason, false).into() };
     fields.finish_with(command.check(), "reason")?;

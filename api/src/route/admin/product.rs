@@ -108,7 +108,8 @@ fn fresh_id() -> ProductId {
 }
 
 fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> {
-    let (count, none) = (sent.len(), ImageId::new(0));
+    let count = sent.len();
+    let none = ImageId::new(0);
     let read = sent.into_iter().take(IMAGES_MAX).enumerate().map(|(at, image)| ProductImage {
         id: fields.image(&format!("/images/{at}/id"), &image.id).unwrap_or(none),
         alt: fields.tidy_if_any(&format!("/images/{at}/alt"), image.alt, false),

@@ -63,13 +63,15 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             && matches!(it, Provider::Toss | Provider::Stripe)
             && call.app.options.payments.offers(*it)
     };
-    let (day, provider) = (day_of(&day), Provider::ALL.into_iter().find(offered));
+    let day = day_of(&day);
+    let provider = Provider::ALL.into_iter().find(offered);
     let mut fields = Fields::default();
     fields.check(day.is_some(), "/day", "invalid", "must be a date such as 2026-12-21");
     let detail = "must be toss or stripe, and set up on this node";
     fields.check(provider.is_some(), "/provider", "invalid", detail);
     fields.finish()?;
-    let (day, provider) = (day.unwrap_or_default(), provider.unwrap_or(Provider::Sandbox));
+    let day = day.unwrap_or_default();
+    let provider = provider.unwrap_or(Provider::Sandbox);
     let ask = ReconciliationRequest { day, provider };
     let reply = call.propose(Action::ReconciliationRequest(ask)).await?;
     let Outcome::Done(Done::Reconciliation(row)) = &reply.outcome else {

@@ -46,7 +46,8 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn retry_all(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, NewRefundRetry { reason }): (SaleId, _) = (call.id()?, call.json()?);
+    let id: SaleId = call.id()?;
+    let NewRefundRetry { reason } = call.json()?;
     let sale_id = id.to_string();
     let reason =
         reason.map(|it| sealed_reason(&call, &sale_id, &it, Fields::default())).transpose()?;

@@ -255,7 +255,8 @@ async fn step(
 }
 
 async fn call_off(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, SaleCancellation { reason }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let SaleCancellation { reason } = call.json()?;
     let mut fields = Fields::default();
     let command = SaleCallOff { id, reason: fields.tidy("/reason", &reason, false) };
     fields.finish_with(command.check(), ORDER)?;
@@ -263,7 +264,8 @@ async fn call_off(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn add_variant(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, AddedSaleVariant { product_id, units, price }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let AddedSaleVariant { product_id, units, price } = call.json()?;
     let mut fields = Fields::default();
     // An unparsable id becomes 0, which matches no variant.
     let product = product_id.parse().unwrap_or(ProductId::new(0));

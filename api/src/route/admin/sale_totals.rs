@@ -45,8 +45,13 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let sale = sale.ok_or_else(|| Problem::new(Code::NotFound).at(revision))?;
     let includes_test_orders = !call.app.options.production;
     let filter = OrderFilter { pool: Some(pool), ..OrderFilter::default() };
-    let (mut sums, mut orders, mut test_orders) = ([0_i64; 6], 0, 0);
-    let (mut orders_left, mut orders_shipped, mut orders_listed, mut failed_refunds) = (0, 0, 0, 0);
+    let mut sums = [0_i64; 6];
+    let mut orders = 0;
+    let mut test_orders = 0;
+    let mut orders_left = 0;
+    let mut orders_shipped = 0;
+    let mut orders_listed = 0;
+    let mut failed_refunds = 0;
     let level = call.app.node.level();
     let notice = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.whole()));
     let is_undoing = call
@@ -185,7 +190,8 @@ fn take(amount: &mut i64, balances: &mut [i64]) -> Vec<i64> {
 /// Splits an amount in proportion to weights. It rounds running sums, so the parts add up exactly.
 fn split(amount: i64, weights: &[i64]) -> Vec<i64> {
     let total: i128 = weights.iter().copied().map(i128::from).sum();
-    let (mut weight_so_far, mut given) = (0, 0);
+    let mut weight_so_far = 0;
+    let mut given = 0;
     let parts = weights.iter().map(|weight| {
         weight_so_far += i128::from(*weight);
         let due = (i128::from(amount) * weight_so_far).checked_div(total).unwrap_or(0);

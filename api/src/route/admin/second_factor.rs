@@ -25,13 +25,15 @@ routes! {
 
 async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     let body = call.json()?;
-    let (caller, user) = (call.caller()?, named(&call, body).await?);
+    let caller = call.caller()?;
+    let user = named(&call, body).await?;
     let denied = |detail| Err(Problem::new(Code::PermissionDenied).detail(detail));
     if user == Some(caller.id) {
         return denied("Your own second factor is removed with your password and a code.");
     }
     if call.app.options.production && caller.session.is_none() {
-        let (first, last) = (UserId::new(0), UserId::new(u128::MAX));
+        let first = UserId::new(0);
+        let last = UserId::new(u128::MAX);
         let admins = call.read_current(|rows| rows.scan::<ActiveAdmins>(first, last, 2)).await?;
         if user.is_none_or(|user| admins.value != [user]) {
             return denied(

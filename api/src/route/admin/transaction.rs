@@ -71,13 +71,14 @@ pub(super) async fn stored_from(call: &Call) -> Result<Millis, Problem> {
 
 /// Returns an amount as a plain decimal number, with a minus sign if it is negative.
 pub(super) fn signed(amount: i64, currency: &str) -> Cow<'static, str> {
-    let (sign, price) =
-        (if amount < 0 { "-" } else { "" }, format_price(amount.saturating_abs(), currency));
+    let sign = if amount < 0 { "-" } else { "" };
+    let price = format_price(amount.saturating_abs(), currency);
     text(&format_args!("{sign}{}", price.trim_end_matches(currency)))
 }
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
-    let (after, before) = (call.query.instant("after")?, call.query.instant("before")?);
+    let after = call.query.instant("after")?;
+    let before = call.query.instant("before")?;
     let first =
         match call.query.typed::<u64>("recorded_after", "the X-Revision of your last export")? {
             None | Some(0) => Place::Rebuilt(None),

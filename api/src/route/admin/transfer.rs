@@ -74,8 +74,8 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn reverse(call: Call) -> Result<ApiResponse, Problem> {
-    let (order, TransferReversal { number, amount, received_at }) =
-        (call.order_id().await?, call.json()?);
+    let order = call.order_id().await?;
+    let TransferReversal { number, amount, received_at } = call.json()?;
     let mut fields = Fields::default();
     let received_at = received_at.map(|text| fields.instant("/received_at", &text));
     fields.finish()?;
@@ -84,7 +84,8 @@ async fn reverse(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn waive(call: Call) -> Result<ApiResponse, Problem> {
-    let (order, EmptyBody {}) = (call.order_id().await?, call.json()?);
+    let order = call.order_id().await?;
+    let EmptyBody {} = call.json()?;
     act(&call, Action::TransferWaive(TransferWaive { order })).await
 }
 

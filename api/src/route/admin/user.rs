@@ -116,7 +116,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn manage(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, if_version) = (call.id()?, call.if_match()?);
+    let id = call.id()?;
+    let if_version = call.if_match()?;
     let UserChange { role, blocked } = call.json()?;
     let role = role.map(|word| {
         let detail = "must be customer, support, operator or admin";
@@ -129,7 +130,8 @@ async fn manage(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn erase(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, if_version) = (call.id()?, Some(call.if_match()?));
+    let id = call.id()?;
+    let if_version = Some(call.if_match()?);
     let reply = call.propose(Action::UserErase(UserErase { id, if_version })).await?;
     call.wrote(&(), &reply)
 }
@@ -176,7 +178,8 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
 async fn issue(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
         let TokenRequest { user_id, issuer, external_subject, ttl_seconds } = call.json()?;
-        let (id, subject) = (user_id.as_deref(), external_subject.as_deref());
+        let id = user_id.as_deref();
+        let subject = external_subject.as_deref();
         let customer = Customer::named(&call, ("user_id", id), issuer.as_deref(), subject)?;
         let user = customer.id;
         if customer.name.is_some() {

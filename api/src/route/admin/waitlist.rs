@@ -89,7 +89,8 @@ fn show(call: &Call, view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<Sta
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
-    let (pools, customer) = (pools_of(&call, call.id()?).await?, id_of(&call, "customer_id")?);
+    let pools = pools_of(&call, call.id()?).await?;
+    let customer = id_of(&call, "customer_id")?;
     let list = ListName::new("line").filter("sale", Some(&call.path_id));
     let PageRequest { list, direction, after, limit } = call.page_of(list, &["customer_id"])?;
     let read = call.read_applied(|view| {
@@ -129,7 +130,8 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EntryRemoval { reason }): (WaitlistEntryId, _) = (call.id()?, call.json()?);
+    let id: WaitlistEntryId = call.id()?;
+    let EntryRemoval { reason } = call.json()?;
     let mut fields = Fields::default();
     let removal = WaitlistRemove { id, reason: fields.tidy("/reason", &reason, false).into() };
     fields.finish_with(removal.check(), "reason")?;

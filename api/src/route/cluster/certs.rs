@@ -58,7 +58,8 @@ fn member_certificates(Member { id, name, report, refusal, .. }: Member) -> Memb
 fn show(call: &Call, cluster: ClusterStatus) -> Result<ApiResponse, Problem> {
     let members = cluster.members.into_iter().map(member_certificates).collect();
     let mut all = acme_statuses(call)?.into_iter();
-    let (acme, other_names) = (all.next(), all.collect());
+    let acme = all.next();
+    let other_names = all.collect();
     ApiResponse::json(
         call.route,
         &CertificatesBody { object: "certificates".into(), members, acme, other_names },

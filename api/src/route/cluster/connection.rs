@@ -79,7 +79,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let EmptyBody {} = call.json()?;
-    let (all, service) = (connections(&call)?, service(&call)?);
+    let all = connections(&call)?;
+    let service = service(&call)?;
     let (warnings, failure) = match Box::pin(all.test(service)).await {
         Ok(warnings) => (warnings, None),
         Err(failure) => (Vec::new(), Some(failure)),
@@ -97,7 +98,8 @@ async fn test(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn set(call: Call) -> Result<ApiResponse, Problem> {
-    let (service, change): (_, ConnectionChange) = (service(&call)?, call.json()?);
+    let service = service(&call)?;
+    let change: ConnectionChange = call.json()?;
     let all = current(&call).await?;
     // Checked here too, so that a service is not tested for a change that the rules would refuse.
     let has_new_setting = service == Service::Stripe
@@ -116,7 +118,8 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
-    let (service, all) = (service(&call)?, current(&call).await?);
+    let service = service(&call)?;
+    let all = current(&call).await?;
     let command = Box::pin(all.prepare_removal(service)).await.map_err(refused)?;
     call.wrote(&(), &decide(&call, Action::ConnectionRemove(command)).await?)
 }

@@ -38,7 +38,8 @@ async fn alarms(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
-    let (node, options) = (&call.app.node, &call.app.options);
+    let node = &call.app.node;
+    let options = &call.app.options;
     let (cluster, disks, differences, findings, on_names, on_bucket) = tokio::join!(
         node.poll_members(),
         node.poll_disks(),

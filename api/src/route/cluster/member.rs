@@ -118,25 +118,29 @@ async fn remove(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn promote(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let EmptyBody {} = call.json()?;
     apply(&call, MembershipChange::Promote(id)).await?;
     changed(&call, id, "voter")
 }
 
 async fn demote(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let EmptyBody {} = call.json()?;
     apply(&call, MembershipChange::Demote(id)).await?;
     changed(&call, id, "learner")
 }
 
 async fn replace(call: Call) -> Result<ApiResponse, Problem> {
-    let (old, Replacement { with: new }) = (call.id()?, call.json()?);
+    let old = call.id()?;
+    let Replacement { with: new } = call.json()?;
     apply(&call, MembershipChange::Replace { old, new }).await?;
     changed(&call, new, "voter")
 }
 
 async fn drain(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let EmptyBody {} = call.json()?;
     apply(&call, MembershipChange::Drain(id)).await?;
     changed(&call, id, role_of(&call, id).await?)
 }
@@ -147,7 +151,8 @@ async fn undrain(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn plan(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, with) = (call.id()?, call.query.typed::<NonZeroU64>("with", "the ID of a member")?);
+    let id = call.id()?;
+    let with = call.query.typed::<NonZeroU64>("with", "the ID of a member")?;
     if with.is_some() && call.inner_id != "replace" {
         return Err(query::wrong("with", "invalid", "is only for replace"));
     }

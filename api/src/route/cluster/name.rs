@@ -127,8 +127,9 @@ fn named<'a>(call: &Call, names: &'a ShopNames) -> Result<&'a ListedName, Proble
 }
 
 async fn add(call: Call) -> Result<ApiResponse, Problem> {
-    let (NewName { name, force }, site, node) =
-        (call.json()?, &call.app.options.site, &call.app.node);
+    let NewName { name, force } = call.json()?;
+    let site = &call.app.options.site;
+    let node = &call.app.node;
     let name =
         parse_name(&name, site.port()).map_err(|why| Problem::field("/name", "invalid", why))?;
     let names = current(&call).await?;
@@ -158,7 +159,8 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
 /// That name must have a certificate, which proves that it was reached from outside. May probe the
 /// primary name over the network to learn its addresses.
 async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
-    let (site, node) = (&call.app.options.site, &call.app.node);
+    let site = &call.app.options.site;
+    let node = &call.app.node;
     let address = names
         .address()
         .filter(|it| it.certificate.is_some() && probe.is_inconclusive(names, node.id()));
@@ -168,7 +170,8 @@ async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProb
 }
 
 async fn promote(call: Call) -> Result<ApiResponse, Problem> {
-    let (EmptyBody {}, options) = (call.json()?, &call.app.options);
+    let EmptyBody {} = call.json()?;
+    let options = &call.app.options;
     let names = current(&call).await?;
     let entry = named(&call, &names)?;
     let name = &entry.name;

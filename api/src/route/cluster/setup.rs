@@ -49,7 +49,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let index = email_index(&call, &email).await?;
     let hash = call.app.passwords.hash(password).await?;
     let id = UserId::new(Uuid::now_v7().as_u128());
-    let (actor, keys) = (Actor::User { id, role: Role::Admin }, &call.app.keys);
+    let actor = Actor::User { id, role: Role::Admin };
+    let keys = &call.app.keys;
     // Do this first: creating the admin uses up the link, so a later failure could not be retried.
     adopt_url(&call, actor).await?;
     let key = DataKey::draw(keys, id)?;

@@ -70,7 +70,8 @@ async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 pub(crate) async fn metrics_text(call: &Call) -> Result<String, Problem> {
-    let (app, now) = (&call.app, call.now());
+    let app = &call.app;
+    let now = call.now();
     let alarms = alarm::raised(&app.node, &app.node.cluster(true).await?, now);
     let mut all = Registry::default();
     process::register(&mut all);

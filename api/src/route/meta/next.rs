@@ -56,7 +56,8 @@ pub(super) struct Raise {
 
 async fn raise(call: Call) -> Result<ApiResponse, Problem> {
     let body: Raise = call.json()?;
-    let (to, release) = (body.to, RELEASE.to_owned());
+    let to = body.to;
+    let release = RELEASE.to_owned();
     let raise = FeatureLevelRaise { to, release };
     let reply = call.propose(Action::FeatureLevelRaise(raise)).await?;
     call.wrote(&body, &reply)

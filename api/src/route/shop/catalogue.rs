@@ -150,7 +150,8 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
     }
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("products"), &["status", "q", "sku"])?;
-    let (offered, staff) = (status != Some("discontinued"), is_staff(&call));
+    let offered = status != Some("discontinued");
+    let staff = is_staff(&call);
     call.read_shared(|view, _| {
         let part = part.as_deref();
         let keep = |product: &Product| {
@@ -170,8 +171,8 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 fn by_sku(view: &ReadView, sku: &str) -> Option<Arc<Product>> {
-    let (first, last) =
-        ((sku_key(sku), ProductId::new(0)), (sku_key(sku), ProductId::new(u128::MAX)));
+    let first = (sku_key(sku), ProductId::new(0));
+    let last = (sku_key(sku), ProductId::new(u128::MAX));
     view.get(view.scan::<ProductsBySku>(first, last, 1).first()?.1)
 }
 
@@ -243,14 +244,16 @@ pub(super) fn is_visible(view: &ReadView, sale: &Sale, staff: bool) -> bool {
 pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
     let Some(pool) = view.get::<Pool>(id) else {
         tracing::error!(pool = ?id, "a pool row is missing");
-        let (balances, row) = (Balances::default(), RowStamp::default());
+        let balances = Balances::default();
+        let row = RowStamp::default();
         return Pool { id, balances, waiting: 0, row };
     };
     *pool
 }
 
 async fn product(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff) = (call.id()?, is_staff(&call));
+    let id = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, time| {
         let product = visible(view, id, staff).ok_or_else(|| missing("product"))?;
         let sales = view.open_sales_of(id, 20);
@@ -277,7 +280,8 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn product_stock(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff) = (call.id()?, is_staff(&call));
+    let id = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, _| {
         visible(view, id, staff).ok_or_else(|| missing("product"))?;
         let mut stock = StockBody::exact(&pool_of(view, PoolId::Product(id)));
@@ -320,7 +324,8 @@ async fn sales(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn sale(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    let id: SaleId = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
         let mut shown = sale_body(view, &sale, time, staff).ok_or_else(|| missing("sale"))?;
@@ -332,7 +337,8 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    let id: SaleId = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id);
         let shown = sale.and_then(|sale| {

@@ -116,10 +116,12 @@ fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
 /// Returns a sale's draw with its signature. Every waiting room fetches it at the opening, so
 /// concurrent requests share one response.
 async fn draw(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff) = (call.id()?, is_staff(&call));
+    let id = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, _| {
         let sale = visible_sale(view, id, staff)?;
-        let (draw, keyring) = (draw_of(view, &sale)?, call.ring()?);
+        let draw = draw_of(view, &sale)?;
+        let keyring = call.ring()?;
         let keys = &keyring.own.fairness;
         let signature = statement(&sale, &draw).map(|statement| keys.sign(&statement));
         let shown = DrawBody::of(&sale, &draw, keys.public_key(), signature.as_deref());
@@ -166,7 +168,8 @@ async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
 async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
     let Draw { sale, entries, root, .. } = *read.value;
-    let (app, place) = (Arc::clone(&call.app), call.app.streams.enter(call.caller, call.address)?);
+    let app = Arc::clone(&call.app);
+    let place = call.app.streams.enter(call.caller, call.address)?;
     let holder = standing::holder(call.caller);
     let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
         // The stream holds its slot until it is dropped.
@@ -175,7 +178,8 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
         chunk(Arc::clone(&app), holder, sale, first..first.saturating_add(LEAVES_MAX).min(entries))
     });
     let file = ApiResponse::stream(call.route, TEXT, Body::from_stream(chunks));
-    let (stream_bytes, immutable_tag) = (entries.checked_mul(LINE_BYTES), root.map(hex::encode));
+    let stream_bytes = entries.checked_mul(LINE_BYTES);
+    let immutable_tag = root.map(hex::encode);
     Ok(ApiResponse { stream_bytes, immutable_tag, ..file }.tagged(entries.into()).at(read.revision))
 }
 
@@ -205,11 +209,13 @@ async fn chunk(
 }
 
 async fn line(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff) = (call.id()?, is_staff(&call));
+    let id = call.id()?;
+    let staff = is_staff(&call);
     call.read_shared(|view, time| {
         let sale = visible_sale(view, id, staff)?;
         let show = |id: SaleId| {
-            let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
+            let own = view.get::<Sale>(id)?;
+            let draw = view.get::<Draw>(id);
             // `visible_sale` has already checked who may see a draft.
             SaleContext::read(view, &own, time.for_sale(&own), true, |context| WaitlistBody {
                 sale_id: id.to_string(),

@@ -54,7 +54,8 @@ struct Found {
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id: ImageId = call.id()?;
     let sizes = [("thumbnail", Size::Thumbnail), ("small", Size::Small), ("large", Size::Large)];
-    let (size, now) = (call.query.word("size", &sizes)?, call.app.node.log_time());
+    let size = call.query.word("size", &sizes)?;
+    let now = call.app.node.log_time();
     let mut read = call.read(|rows| find(rows, id, size, now)).await?;
     if read.value.is_none() {
         // It may have just been uploaded through another node.
@@ -69,7 +70,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         ready(next.map(|part| part.map(|part| (part.clone(), sent + part.len()))))
     });
     let file = ApiResponse::stream(call.route, format.media_type(), Body::from_stream(parts));
-    let (stream_bytes, immutable_tag) = (Some(bytes), Some(id.to_string()));
+    let stream_bytes = Some(bytes);
+    let immutable_tag = Some(id.to_string());
     Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 

@@ -71,7 +71,8 @@ pub(crate) const PLACE_ORDER: Spec = Spec {
 /// The words for a status, for filters.
 pub(crate) const STATUS: Form = Form::Words(&STATUS_WORDS);
 const STATUS_WORDS: [&str; Status::ALL.len()] = {
-    let (mut words, mut at) = ([""; Status::ALL.len()], 0);
+    let mut words = [""; Status::ALL.len()];
+    let mut at = 0;
     while at < words.len() {
         words[at] = Status::ALL[at].as_str();
         at += 1;
@@ -190,7 +191,8 @@ pub(crate) fn fresh_id() -> OrderId {
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
         let body: NewOrder = call.json()?;
-        let (reserves, is_short_hold) = (body.reserve, body.short_hold);
+        let reserves = body.reserve;
+        let is_short_hold = body.short_hold;
         let order = order_command(body, &call, Customer::caller(&call)?)?;
         Ok(if reserves || is_short_hold {
             Action::OrderReserve(Reserve::new(order, is_short_hold))
@@ -202,7 +204,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn commit(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, NewCommitment { expected_total }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let NewCommitment { expected_total } = call.json()?;
     let mut fields = Fields::default();
     let expected_total = expected_total.map(|total| fields.money("/expected_total", &total));
     fields.finish()?;
@@ -220,7 +223,8 @@ pub(crate) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<ApiRespon
 }
 
 async fn request_return(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, NewReturn { lines }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let NewReturn { lines } = call.json()?;
     let mut fields = Fields::default();
     let action = match lines.map(|lines| lines_of_order(&lines, &mut fields)) {
         Some(lines) => Action::OrderReturnLines(OrderReturnLines { id, lines }),
@@ -319,7 +323,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, owner): (OrderId, _) = (call.id()?, call.caller()?.id);
+    let id: OrderId = call.id()?;
+    let owner = call.caller()?.id;
     let read = read_order(&call, id, Some(owner)).await?;
     let order = read.value;
     // Staff may date a payment back, to before the order.

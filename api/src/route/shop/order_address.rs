@@ -39,7 +39,8 @@ routes! {
 }
 
 async fn set_own(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, caller) = (call.id()?, call.caller()?.id);
+    let id = call.id()?;
+    let caller = call.caller()?.id;
     let order = call.read_current(|rows| rows.get::<Order>(id)).await?.value;
     let order = order.filter(|order| order.customer == caller);
     set(&call, id, order.as_deref(), || Customer::caller(&call), Action::OrderAddressSet).await
@@ -61,7 +62,8 @@ async fn set_any(
 /// Returns an order's current encrypted address and its country, or `None` if either is missing or
 /// unreadable.
 fn previous(call: &Call, order: &Order) -> Option<(Sealed, CountryCode)> {
-    let (sealed, owner) = (order.address.clone()?, call.data_key(order.customer).ok()??);
+    let sealed = order.address.clone()?;
+    let owner = call.data_key(order.customer).ok()??;
     let country = call.country_of(&owner.open_address(&sealed)?)?;
     Some((sealed, country))
 }

@@ -84,7 +84,9 @@ async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, P
     let row = read.await?.value;
     let may_lag = call.query.consistency()? != Some(Consistency::Linearizable)
         && !call.headers.contains_key("min-revision");
-    let (app, ring, sale) = (Arc::clone(&call.app), call.ring()?, row.sale);
+    let app = Arc::clone(&call.app);
+    let ring = call.ring()?;
+    let sale = row.sale;
     let compute =
         move || app.node.read(|view| SignedOutcome::read(view, &ring.own.fairness, sale)).ok()?;
     let is_wanted = |revision| revision >= row.revision.get() || Some(revision) == named;

@@ -270,7 +270,8 @@ fn order_of(reply: &Reply) -> Result<&Order, Problem> {
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, owner): (PaymentId, _) = (call.id()?, call.caller()?.id);
+    let id: PaymentId = call.id()?;
+    let owner = call.caller()?.id;
     let read = read_order(&call, id.order(), Some(owner)).await?;
     call.shown(&shown(&call, &read.value)?, read.revision)
 }

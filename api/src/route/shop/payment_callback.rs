@@ -43,7 +43,8 @@ routes! {
 }
 
 async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
-    let (payments, now) = (&call.app.options.payments, call.now());
+    let payments = &call.app.options.payments;
+    let now = call.now();
     let provider = provider_of(&call.path_id).filter(|provider| payments.offers(*provider));
     let provider = provider.ok_or_else(|| Problem::new(Code::NotFound))?;
     if !payments.trusts(provider, &call.headers, &call.body, now) {
@@ -113,7 +114,8 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
 fn order_of(rows: &ReadView, event: &Callback) -> Option<Arc<Order>> {
     let Some(payment) = event.payment else {
         let key = charge_key(&event.name);
-        let (first, last) = ((key, OrderId::new(0)), (key, OrderId::new(u128::MAX)));
+        let first = (key, OrderId::new(0));
+        let last = (key, OrderId::new(u128::MAX));
         let found = rows.scan::<OrdersByCharge>(first, last, SAME_KEY_MAX);
         let mut orders = found.into_iter().filter_map(|(_, id)| rows.get::<Order>(id));
         return orders.find(|order| order.payment.position_of(&event.name).is_some());

@@ -38,7 +38,8 @@ routes! {
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
-    let (payments, total) = (&call.app.options.payments, total(&call)?);
+    let payments = &call.app.options.payments;
+    let total = total(&call)?;
     let now = call.now();
     let refusing =
         call.read_applied(|rows| Provider::ALL.map(|it| refuses_account(rows, it, now)))?.value;

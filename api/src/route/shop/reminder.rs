@@ -58,7 +58,9 @@ async fn book(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, caller, now): (SaleId, _, _) = (call.id()?, call.caller()?, call.now());
+    let id: SaleId = call.id()?;
+    let caller = call.caller()?;
+    let now = call.now();
     let read = call.read(|view| {
         let sale = view
             .get::<Sale>(id)

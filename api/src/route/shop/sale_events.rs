@@ -39,7 +39,8 @@ routes! {
 /// sale does not exist or is hidden from the caller. Also fails if a limit on open streams is
 /// reached.
 async fn events(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    let id: SaleId = call.id()?;
+    let staff = is_staff(&call);
     let is_brief = call.query.word("view", &[("full", false), ("brief", true)])?.unwrap_or(false);
     let read =
         call.read(|view| view.get::<Sale>(id).filter(|sale| is_visible(view, sale, staff))).await?;
@@ -84,8 +85,8 @@ impl Watcher {
     /// that state. Marks the state as sent, so that it is returned only once.
     fn pending_event(&mut self) -> Option<String> {
         let state = self.updates.borrow_and_update();
-        let (id, data) =
-            (state.revision.get(), if self.is_brief { &state.brief } else { &state.full });
+        let id = state.revision.get();
+        let data = if self.is_brief { &state.brief } else { &state.full };
         let before = self.seen.replace((state.phase, Arc::clone(data)));
         if self.last_id.is_some_and(|last| id <= last)
             || before.as_ref().is_some_and(|it| it.1 == *data)

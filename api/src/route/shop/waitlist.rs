@@ -167,7 +167,8 @@ fn receipt(
     entry: &WaitlistEntry,
     lot: Lot,
 ) -> Result<EntryDrawBody, Problem> {
-    let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));
+    let index = lot.index;
+    let leaf = tree::leaf(entry.id, &lot.salt);
     let signature = call.ring()?.own.fairness.sign(&Statement::Entry { sale, index, leaf });
     Ok(EntryDrawBody::of(lot, leaf, &signature))
 }
@@ -234,7 +235,8 @@ pub(crate) fn address_of(view: &ReadView, entry: &WaitlistEntry) -> Option<Seale
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, owner): (WaitlistEntryId, _) = (call.id()?, call.caller()?.id);
+    let id: WaitlistEntryId = call.id()?;
+    let owner = call.caller()?.id;
     let read = call.read(|view| {
         let entry = view.get::<WaitlistEntry>(id).filter(|entry| entry.customer == owner)?;
         Some((show(&call, view, &entry), address_of(view, &entry)))
@@ -252,7 +254,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 /// Lowers a waitlist entry's quantity, and responds with its new state: it may have become an
 /// order.
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, WaitlistEntryChange { quantity }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let WaitlistEntryChange { quantity } = call.json()?;
     fields::require(field::check().quantity("/quantity", quantity))?;
     let reply = call.propose(Action::WaitlistLower(WaitlistLower { id, quantity })).await?;
     let read = call.read_current(|view| show(&call, view, &*view.get::<WaitlistEntry>(id)?).ok());

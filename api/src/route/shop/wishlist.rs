@@ -61,7 +61,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let customer = call.caller()?.id;
     let list = ListName::new("wishlist").filter("customer", Some(&customer.to_string()));
     let PageRequest { list, direction, after, limit } = call.page_of(list, &[])?;
-    let (now, staff) = (call.now(), is_staff(&call));
+    let now = call.now();
+    let staff = is_staff(&call);
     let read = call.read(|view| {
         let page = view.wishlist(customer, direction, after, limit);
         let wishes = page.items.iter().filter_map(|item| wish(view, item));

@@ -42,7 +42,8 @@ routes! {
 }
 
 async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, NewWithdrawal { name, lines }) = (call.id()?, call.json()?);
+    let id = call.id()?;
+    let NewWithdrawal { name, lines } = call.json()?;
     let mut fields = Fields::default();
     let statement = Statement::read(&name, lines.as_deref(), &mut fields);
     fields.finish()?;
@@ -54,8 +55,8 @@ async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn record(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, RecordedWithdrawal { name, lines, received_at }) =
-        (call.order_id().await?, call.json()?);
+    let id = call.order_id().await?;
+    let RecordedWithdrawal { name, lines, received_at } = call.json()?;
     let mut fields = Fields::default();
     let statement = Statement::read(&name, lines.as_deref(), &mut fields);
     let received_at = received_at.map(|text| fields.instant("/received_at", &text));
@@ -105,8 +106,8 @@ pub(crate) fn recorded(call: &Call, reply: &Reply) -> Result<ApiResponse, Proble
 }
 
 async fn decide(call: Call) -> Result<ApiResponse, Problem> {
-    let (id, WithdrawalDecision { accept, reason, shipped }) =
-        (call.order_id().await?, call.json()?);
+    let id = call.order_id().await?;
+    let WithdrawalDecision { accept, reason, shipped } = call.json()?;
     let mut fields = Fields::default();
     let command = WithdrawalDecide {
         id,

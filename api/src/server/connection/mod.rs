@@ -93,7 +93,8 @@ pub(crate) async fn serve(
         .half_close(true);
     let service = service_fn(|request| requests.respond(request));
     let mut connection = pin!(builder.serve_connection(io, service));
-    let (eviction, mut look) = (slot.eviction(), tokio::time::interval(HEAD_TIME / 2));
+    let eviction = slot.eviction();
+    let mut look = tokio::time::interval(HEAD_TIME / 2);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     // These futures are polled only when they are woken, not on every request.
     let mut events = stream::select_all([
@@ -660,9 +661,10 @@ mod tests {
         let idle_timeout = Duration::from_secs(620);
         let options = crate::ApiOptions { idle_timeout, ..crate::ApiOptions::default() };
         let gate = StartupGate::from(Router::new()).of_api(&options);
-        let ((mut client, server), (_stop, stopping)) =
-            (tokio::io::duplex(1 << 20), watch::channel(false));
-        let (peer, began) = (IpAddr::from([192, 0, 2, 1]), Instant::now());
+        let (mut client, server) = tokio::io::duplex(1 << 20);
+        let (_stop, stopping) = watch::channel(false);
+        let peer = IpAddr::from([192, 0, 2, 1]);
+        let began = Instant::now();
         client.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
         serve(server, Some(peer), options.slots().take(peer).unwrap(), gate, stopping).await;
         assert_eq!(began.elapsed().as_secs(), 620);
@@ -703,7 +705,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_old_connection_closes_after_a_response() {
         let (mut client, _stop) = connect(1 << 20);
-        let (began, mut part) = (Instant::now(), [0; 4096]);
+        let began = Instant::now();
+        let mut part = [0; 4096];
         loop {
             client.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
             let count = client.read(&mut part).await.unwrap();

@@ -118,10 +118,12 @@ mod tests {
         metrics.count(0, 201, None, Duration::from_micros(300));
         metrics.count(0, 409, Some(Code::SoldOut), Duration::from_millis(3));
         metrics.count(99, 404, Some(Code::NotFound), Duration::from_secs(9));
-        let (mut registry, mut text) = (Registry::default(), String::new());
+        let mut registry = Registry::default();
+        let mut text = String::new();
         metrics.register(&mut registry);
         prometheus_text::encode(&mut text, &registry).unwrap();
-        let (orders, class) = ("route=\"/v1/orders\",method=\"POST\"", "status_class=\"2xx\"");
+        let orders = "route=\"/v1/orders\",method=\"POST\"";
+        let class = "status_class=\"2xx\"";
         for line in [
             format!("http_requests_total{{{orders},status=\"201\"}} 1"),
             "http_requests_total{route=\"unknown\",method=\"any\",status=\"404\"} 1".to_owned(),

@@ -46,7 +46,8 @@ pub(super) fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<Vec<u8>> {
 
 /// The place of an index in a drawn line.
 pub(super) fn place(draw: &Value, index: u32) -> u32 {
-    let (root, randomness) = (bytes(&draw["root"]), bytes(&draw["randomness"]));
+    let root = bytes(&draw["root"]);
+    let randomness = bytes(&draw["randomness"]);
     let seed = sha(&[b"firstcome.draw.v1", ascii(&draw["sale_id"]), &root, &randomness]);
     let entries = number(&draw["entries"]);
     (0..90).fold(index, |at, round| {
@@ -67,15 +68,19 @@ fn is_signed(draw: &Value, message: &[&[u8]], signature: &Value) -> bool {
 pub(super) fn signs_root(draw: &Value) -> bool {
     let commitment =
         if draw["commitment"].is_null() { vec![0; 32] } else { bytes(&draw["commitment"]) };
-    let (entries, round) = (number(&draw["entries"]), draw["round"].as_u64().unwrap_or(0));
-    let (entries, root, round) = (entries.to_be_bytes(), bytes(&draw["root"]), round.to_be_bytes());
+    let entries = number(&draw["entries"]);
+    let round = draw["round"].as_u64().unwrap_or(0);
+    let entries = entries.to_be_bytes();
+    let root = bytes(&draw["root"]);
+    let round = round.to_be_bytes();
     let sale = ascii(&draw["sale_id"]);
     let message = [b"firstcome.draw.root.v1", sale, &entries, &root, &round, &commitment];
     is_signed(draw, &message, &draw["signature"])
 }
 
 pub(super) fn signs_entry(draw: &Value, receipt: &Value) -> bool {
-    let (index, leaf) = (number(&receipt["index"]).to_be_bytes(), bytes(&receipt["leaf"]));
+    let index = number(&receipt["index"]).to_be_bytes();
+    let leaf = bytes(&receipt["leaf"]);
     let message = [b"firstcome.draw.entry.v1", ascii(&draw["sale_id"]), &index, &leaf];
     is_signed(draw, &message, &receipt["signature"])
 }

@@ -48,7 +48,8 @@ async fn typed_responses_match_their_json_and_are_never_stale() {
     for disclosure in ["exact", "bucketed", "hidden"] {
         let site = start().await;
         let sale = draw_sale(&site, 3, json!({ "disclosure": disclosure })).await;
-        let (pages, id) = (Pages::of(&site), sale["id"].as_str().unwrap());
+        let pages = Pages::of(&site);
+        let id = sale["id"].as_str().unwrap();
         assert_eq!(pages.send(op::get_line(id)).await.lines[0].entries, 0);
         let one = from_value(json!({ "quantity": 1 })).unwrap();
         let entry = pages.send(op::join_sale_waitlist(id, &one).key("enter")).await;
@@ -95,7 +96,8 @@ async fn a_shared_line_follows_the_draw_and_keeps_hidden_stock_for_staff() {
 #[tokio::test]
 async fn a_product_with_many_variants_on_sale_falls_back_to_json() {
     let site = start().await;
-    let (pages, product) = (Pages::of(&site), site.product("Runner", 0).await);
+    let pages = Pages::of(&site);
+    let product = site.product("Runner", 0).await;
     let create = async |list: &str, body| {
         site.post(list).token(&site.admin()).json(&body).send().await.is(201)
     };

@@ -65,7 +65,8 @@ async fn open(site: &Site, sale: &Value, state: &str) -> Value {
 
 /// The leaves of all pages, which must be those of the file.
 async fn leaves(site: &Site, sale: &Value, limit: u32) -> Vec<Vec<u8>> {
-    let (mut all, mut cursor) = (Vec::new(), Some(String::new()));
+    let mut all = Vec::new();
+    let mut cursor = Some(String::new());
     while let Some(from) = cursor {
         let rest = format!("/draw/leaves?limit={limit}{from}");
         let page = public(site, sale, &rest).send().await.is(200);
@@ -273,7 +274,8 @@ async fn a_leaf_outlives_its_owner_and_counts_against_the_cap() {
 #[tokio::test]
 async fn public_routes_refuse_what_is_no_draw_of_theirs() {
     let site = start().await;
-    let (plain, sale) = (site.sale(1, 1).await, draw_sale(&site, 1, json!({})).await);
+    let plain = site.sale(1, 1).await;
+    let sale = draw_sale(&site, 1, json!({})).await;
     let other = draw_sale(&site, 1, json!({})).await;
     for user in [1, 2] {
         enter(&site, user, &sale).send().await.is(201);
@@ -290,8 +292,8 @@ async fn public_routes_refuse_what_is_no_draw_of_theirs() {
         staff::names(&reply, &["/query/limit"]);
     }
     let product = json!({ "id": sale["product_id"] });
-    let (read, write) =
-        (path(&product, "/v1/products", ""), path(&product, "/v1/admin/products", ""));
+    let read = path(&product, "/v1/products", "");
+    let write = path(&product, "/v1/admin/products", "");
     staff::patch(&site, &read, &write, &json!({ "draft": true })).await.is(200);
     for rest in ["/draw", "/draw/leaves", "/draw/leaves.txt", "/line"] {
         public(&site, &sale, rest).send().await.is_problem(404, "not_found");

@@ -78,7 +78,8 @@ async fn the_opening_is_fixed_by_the_first_entry() {
 async fn bad_fields_are_named_and_leave_no_sale() {
     let site = start().await;
     let product = site.product("Sneaker", 1).await;
-    let (late, from) = (site.instant(2 * HOUR_MS), "/opening/entries_open_at");
+    let late = site.instant(2 * HOUR_MS);
+    let from = "/opening/entries_open_at";
     for (body, pointers) in [
         (
             json!({

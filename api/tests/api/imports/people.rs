@@ -30,8 +30,9 @@ fn till(stocks: [&str; 3], prices: [&str; 3]) -> String {
 async fn units_with_three_decimals_are_read_if_the_file_settles_them_and_are_never_zero() {
     let site = shop_in("EUR").await;
     let check = async |file: &str| import(&site, &format!("{TILL}&dry_run=true"), file).await;
-    let (points, commas, whole) =
-        (["10.00", "12.50", "9.50"], ["10,00", "12,50", "9,50"], ["10", "12", "9"]);
+    let points = ["10.00", "12.50", "9.50"];
+    let commas = ["10,00", "12,50", "9,50"];
+    let whole = ["10", "12", "9"];
     for (stocks, prices, units) in [
         (["5.000", "12.000", "0.000"], points, [5, 12, 0]),
         (["5,000", "12,000", "0,000"], commas, [5, 12, 0]),
@@ -106,7 +107,8 @@ async fn a_dry_run_shows_the_few_values_of_an_unread_column_but_not_free_text() 
 #[tokio::test]
 async fn a_couriers_lines_that_differ_in_an_unread_column_are_noted_by_the_import_itself() {
     let site = Site::start().await;
-    let (sale, mut numbers) = (sale_at(&site, "Lamp", 1000).await, Vec::new());
+    let sale = sale_at(&site, "Lamp", 1000).await;
+    let mut numbers = Vec::new();
     for user in 1..=3 {
         let order = place(&site, &site.customer(user), &[(&sale, 1)]).await;
         numbers

@@ -74,7 +74,8 @@ async fn add_product(site: &Site, rng: &mut StdRng, number: usize) {
 
 #[tokio::test]
 async fn an_export_changes_nothing_here_and_makes_the_same_products_elsewhere() {
-    let (site, elsewhere) = (Site::start().await, Site::start().await);
+    let site = Site::start().await;
+    let elsewhere = Site::start().await;
     let mut rng = StdRng::seed_from_u64(34);
     for number in 0..60 {
         add_product(&site, &mut rng, number).await;
@@ -108,7 +109,8 @@ async fn an_export_of_the_first_release_is_imported() {
 #[tokio::test]
 async fn every_exported_parcel_can_be_imported_as_shipped_whatever_its_text_fields_contain() {
     const ORDERS: u64 = 40;
-    let (site, mut rng) = (Site::start().await, StdRng::seed_from_u64(82));
+    let site = Site::start().await;
+    let mut rng = StdRng::seed_from_u64(82);
     let mut words = || {
         let word = ["Void", "Return", "canceled", "Storno", "반품", "Total", "yes"]
             [rng.random_range(0..7)];
@@ -136,12 +138,13 @@ async fn every_exported_parcel_can_be_imported_as_shipped_whatever_its_text_fiel
     ] {
         let file = export(&site, what, &site.admin()).await.join("\r\n");
         let mut reader = csv::Reader::from_reader(file.as_bytes());
-        let (titles, mut filled) =
-            (reader.headers().unwrap().clone(), csv::Writer::from_writer(Vec::new()));
+        let titles = reader.headers().unwrap().clone();
+        let mut filled = csv::Writer::from_writer(Vec::new());
         assert!(titles.iter().any(|it| it.ends_with("email")));
         filled.write_record(&titles).unwrap();
         for (line, record) in reader.records().enumerate() {
-            let (number, record) = (format!("9400{line:08}"), record.unwrap());
+            let number = format!("9400{line:08}");
+            let record = record.unwrap();
             let cells = titles
                 .iter()
                 .zip(&record)

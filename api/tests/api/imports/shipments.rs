@@ -17,7 +17,8 @@ async fn a_couriers_sheet_ships_the_lines_that_have_a_number() {
         step(&site, &order, "settlements", json!({})).await;
         orders.push(order);
     }
-    let (first, third) = (text(&orders[0], "number"), text(&orders[2], "number"));
+    let first = text(&orders[0], "number");
+    let third = text(&orders[2], "number");
     let second = text(&orders[1], "id").to_lowercase();
     let sheet = |number: &str| {
         format!(

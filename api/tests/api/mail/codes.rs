@@ -80,8 +80,8 @@ async fn asking_again_queues_nothing_and_reveals_no_account() {
 #[tokio::test]
 async fn each_code_works_once_and_a_wrong_try_counts_against_all() {
     let (site, relay) = start().await;
-    let (first, second) =
-        (next_code(&site, &relay, ANN).await, next_code(&site, &relay, ANN).await);
+    let first = next_code(&site, &relay, ANN).await;
+    let second = next_code(&site, &relay, ANN).await;
     for (code, status) in [(&first, 200), (&first, 400), (&second, 200)] {
         assert_eq!(enter(&site, ANN, code).await, status);
     }
@@ -148,7 +148,8 @@ async fn aliases_of_an_address_neither_lock_out_its_account_nor_reveal_it() {
 async fn a_code_from_before_the_upgrade_works_after_it() {
     let (site, relay) = start_at(Level::THIRD, |_| ()).await;
     crate::second_factor::patch(&site, "settings", &json!({ "code_login": true })).await;
-    let (voided, kept) = (next_code(&site, &relay, ANN).await, next_code(&site, &relay, ANN).await);
+    let voided = next_code(&site, &relay, ANN).await;
+    let kept = next_code(&site, &relay, ANN).await;
     site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);
     let new = next_code(&site, &relay, ANN).await;
     for (code, status) in [(&voided, 400), (&kept, 200), (&kept, 400), (&new, 200)] {

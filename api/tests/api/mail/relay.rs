@@ -74,10 +74,12 @@ impl Relay {
 
     async fn talk(&self, mut stream: TcpStream) -> std::io::Result<()> {
         let (reading, mut writing) = stream.split();
-        let (mut lines, mut recipient) = (BufReader::new(reading).lines(), String::new());
+        let mut lines = BufReader::new(reading).lines();
+        let mut recipient = String::new();
         writing.write_all(b"220 test\r\n").await?;
         while let Some(line) = lines.next_line().await? {
-            let (mut step, mut subject) = (line.get(..4).unwrap_or_default(), String::new());
+            let mut step = line.get(..4).unwrap_or_default();
+            let mut subject = String::new();
             if let Some(address) = line.strip_prefix("RCPT TO:<") {
                 address.trim_end_matches('>').clone_into(&mut recipient);
             } else if step == "DATA" {

@@ -24,7 +24,8 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
     let order = shop.order(json!({ "lines": shop.lines(5), "address_later": true })).await.is(201);
     assert_eq!((&order["address_required"], shop.stock().await), (&json!(true), [0, 0, 0]));
 
-    let (ann, pay) = (shop.site.customer(ANN), path(&order, "/v1/orders", "/payments"));
+    let ann = shop.site.customer(ANN);
+    let pay = path(&order, "/v1/orders", "/payments");
     shop.post(&ann, &pay, json!({ "provider": "sandbox" }))
         .await
         .is_problem(409, "address_required");
@@ -42,8 +43,8 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
 async fn only_the_owner_changes_the_address_and_only_until_it_ships() {
     let shop = Lamps::start().await;
     let order = shop.order_in("paid", 1).await;
-    let (own, moved) =
-        (path(&order, "/v1/orders", "/address"), json!({ "address": address("Bo") }));
+    let own = path(&order, "/v1/orders", "/address");
+    let moved = json!({ "address": address("Bo") });
     for stranger in [shop.site.customer(2), shop.site.admin()] {
         shop.put(&stranger, &own, moved.clone()).await.is_problem(404, "not_found");
     }
@@ -60,7 +61,8 @@ async fn only_the_owner_changes_the_address_and_only_until_it_ships() {
 #[tokio::test]
 async fn the_line_uses_a_corrected_address_and_credits_nobody_else() {
     let shop = Lamps::start().await;
-    let (first, bo) = (shop.unpaid(5).await, shop.site.customer(2));
+    let first = shop.unpaid(5).await;
+    let bo = shop.site.customer(2);
     let saved = shop.post(&bo, "/v1/me/addresses", address("Typo")).await.is(201);
     let entry = shop.join(2, json!({ "quantity": 1, "address_id": saved["id"] })).await.is(201);
     shop.join(3, json!({ "quantity": 1, "address_later": true })).await.is(201);
@@ -82,7 +84,8 @@ async fn the_line_uses_a_corrected_address_and_credits_nobody_else() {
         )
         .await
     };
-    let (second, third) = (promoted(&bo, 1).await, promoted(&shop.site.customer(3), 2).await);
+    let second = promoted(&bo, 1).await;
+    let third = promoted(&shop.site.customer(3), 2).await;
     assert_eq!(second["address"]["recipient"], "Bo");
     assert_eq!(third["address_required"], true);
     // One log entry made both, and each has a number of its own.

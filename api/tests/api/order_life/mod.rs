@@ -182,7 +182,8 @@ async fn staff_name_an_order_by_its_number() {
 async fn only_an_order_paid_in_the_sandbox_is_a_test() {
     let shop = Lamps::start().await;
     assert_eq!(shop.order_in("paid", 1).await["test"], false);
-    let (order, ann) = (shop.unpaid(1).await, shop.site.customer(ANN));
+    let order = shop.unpaid(1).await;
+    let ann = shop.site.customer(ANN);
     let choice = json!({ "provider": "sandbox" });
     let payment = shop.post(&ann, &path(&order, "/v1/orders", "/payments"), choice).await.is(201);
     let confirm = path(&payment, "/v1/payments", "/confirmations");

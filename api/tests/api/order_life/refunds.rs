@@ -77,8 +77,8 @@ async fn the_last_unit_or_all_the_money_of_an_unshipped_order_ends_it() {
 async fn the_limit_holds_for_the_sum_by_every_route() {
     let shop = Lamps::start().await;
     shop.set(json!({ "refund_limit": 1_000 })).await.is(200);
-    let (paid, returned) =
-        (shop.order_in("paid", 1).await, shop.order_in("return_requested", 1).await);
+    let paid = shop.order_in("paid", 1).await;
+    let returned = shop.order_in("return_requested", 1).await;
     let support = async |order: &Value, step: &str, body: Value| {
         let token = shop.site.token(9, Role::Support);
         shop.post(&token, &path(order, "/v1/admin/orders", step), body).await

@@ -8,8 +8,8 @@ use super::{DAY, Lamps, address, invalid};
 #[tokio::test]
 async fn by_default_no_timer_ships_an_order_or_receives_a_return() {
     let shop = Lamps::start().await;
-    let (waits, returned) =
-        (shop.order_in("paid", 1).await, shop.order_in("return_requested", 1).await);
+    let waits = shop.order_in("paid", 1).await;
+    let returned = shop.order_in("return_requested", 1).await;
     assert_eq!(shop.after(60, &waits).await, "paid");
     assert_eq!(shop.read(&returned).await["status"], "return_requested");
 
@@ -27,8 +27,8 @@ async fn by_default_no_timer_ships_an_order_or_receives_a_return() {
 async fn a_timer_that_is_switched_off_stops_for_orders_that_wait_on_it() {
     let shop = Lamps::start().await;
     shop.set(json!({ "ship_after_seconds": DAY, "return_after_seconds": DAY })).await.is(200);
-    let (paid, returned) =
-        (shop.order_in("paid", 1).await, shop.order_in("return_requested", 1).await);
+    let paid = shop.order_in("paid", 1).await;
+    let returned = shop.order_in("return_requested", 1).await;
     let settings = shop.set(json!({ "return_after_seconds": null })).await.is(200);
     assert_eq!(settings["return_after_seconds"], Value::Null);
     assert_eq!(shop.after(2, &paid).await, "shipping");

@@ -13,7 +13,8 @@ use crate::site::{Site, path};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_address_changes_with_the_password_and_a_code() {
     let site = shop().await;
-    let (mut browser, new) = (Browser::new(&site), "lee@example.com");
+    let mut browser = Browser::new(&site);
+    let new = "lee@example.com";
     browser.sign_up("kim@example.com").await;
     browser.open("/account/email").await;
     browser.submit("/account/email", &[("email", new), ("current_password", "not this")]).await;

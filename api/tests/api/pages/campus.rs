@@ -100,7 +100,8 @@ async fn neither_a_stranger_nor_an_impatient_buyer_uses_up_the_orders_of_an_addr
     let limits =
         RateLimits { purchase_ip: hourly(4), purchase_account: hourly(2), ..RateLimits::default() };
     let (site, sale) = shop(limits).await;
-    let (mut strangers, mut buyers) = (Vec::new(), Vec::new());
+    let mut strangers = Vec::new();
+    let mut buyers = Vec::new();
     for _ in 0..6 {
         strangers.push(site.post("/v1/orders").token("forged").send().await.status);
     }

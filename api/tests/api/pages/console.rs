@@ -27,7 +27,8 @@ pub(super) async fn read(site: &Site, path: &str) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn admins_see_a_raised_alarm_on_every_page_and_nobody_else_does() {
     let site = shop().await;
-    let (mut admin, mut operator) = (staff(&site, Role::Admin), staff(&site, Role::Operator));
+    let mut admin = staff(&site, Role::Admin);
+    let mut operator = staff(&site, Role::Operator);
     let detail = "port 443 cannot be opened: <b>taken</b>";
     site.node.set_condition(firstcome_services::alarm::HTTPS_CLOSED, Some(detail.to_owned()));
     for path in ["/console", "/console/orders", "/console/settings", "/console/no-such-page"] {
@@ -189,8 +190,8 @@ async fn timers_and_the_terms_of_a_product_are_edited() {
 async fn the_ledger_and_the_audit_chain_go_on_across_pages() {
     let site = shop().await;
     let product = site.product("Lamp", 5).await;
-    let (restock, admin) =
-        (path(&product, "/v1/admin/products", "/stock-adjustments"), site.token(1, Role::Admin));
+    let restock = path(&product, "/v1/admin/products", "/stock-adjustments");
+    let admin = site.token(1, Role::Admin);
     for n in 0..101 {
         let ask = site.post(&restock).token(&admin).key(&n.to_string());
         ask.json(&json!({ "delta": 2, "reason": "found" })).send().await.is(201);
@@ -274,8 +275,9 @@ async fn no_link_of_the_console_leads_a_role_to_a_refusal() {
     let sale = site.sale_of(&site.product("Lamp", 5).await, json!({ "waitlist": true })).await;
     site.order(7, "k", &sale, 1).send().await.is(201);
     for role in [Role::Support, Role::Operator] {
-        let (mut browser, mut paths, mut next) =
-            (staff(&site, role), vec!["/console".to_owned()], 0);
+        let mut browser = staff(&site, role);
+        let mut paths = vec!["/console".to_owned()];
+        let mut next = 0;
         while let Some(path) = paths.get(next).cloned() {
             browser.open(&path).await;
             assert_ne!(browser.status, 403, "{role:?} is offered {path}");

@@ -27,7 +27,8 @@ async fn edit(browser: &mut Browser<'_>, page: &str, fields: &[(&str, &str)]) {
 async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let mut browser = staff(&site, Role::Admin);
-    let (opens_at, later) = (site.instant(300_000), site.instant(400_000));
+    let opens_at = site.instant(300_000);
+    let later = site.instant(400_000);
     let drop = [
         ("name", "Runner"),
         ("price", "9EUR"),

@@ -33,7 +33,8 @@ async fn paid(site: &Site, user: u128, sale: &Value) -> Value {
 async fn the_day_has_parcels_money_drops_and_revenue() {
     let site = shop().await;
     let sale = sale_at(&site, "Lamp <1>", 1250).await;
-    let (parcel, shipped) = (paid(&site, 1, &sale).await, paid(&site, 2, &sale).await);
+    let parcel = paid(&site, 1, &sale).await;
+    let shipped = paid(&site, 2, &sale).await;
     step(&site, &shipped, "shipments", json!({})).await;
     let owed = paid(&site, 3, &sale).await;
     step(&site, &owed, "cancellations", json!({})).await;

@@ -51,8 +51,9 @@ async fn one_form_makes_a_drop_that_is_run_and_refunded_by_size() {
     browser.shows("name=\"sale_only\" value=\"true\" checked");
     let form = drop_form(&mut browser, &[("sale_only", "true"), ("draft", "true")]).await;
     send(&mut browser, &form).await;
-    let (page, sale, product) =
-        (browser.path.clone(), &list(&site, "sales").await[0], &list(&site, "products").await[0]);
+    let page = browser.path.clone();
+    let sale = &list(&site, "sales").await[0];
+    let product = &list(&site, "products").await[0];
     assert_eq!(sale["price"], json!({ "amount": 12_990, "currency": "EUR" }));
     assert_eq!((stocked(&sale["variants"]), &product["sale_only"]), (vec![2, 3], &json!(true)));
     site.get(&path(sale, "/v1/sales", "")).send().await.is_problem(404, "not_found");
@@ -124,7 +125,8 @@ async fn a_refused_drop_creates_nothing_and_keeps_what_was_typed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drop_that_is_cut_off_or_sent_twice_is_created_once() {
     let site = shop().await;
-    let (mut first, mut second) = (in_berlin(&site).await, staff(&site, Role::Admin));
+    let mut first = in_berlin(&site).await;
+    let mut second = staff(&site, Role::Admin);
     let form = drop_form(&mut first, &[]).await;
     let has_begun = async {
         while list(&site, "products").await.is_empty() {

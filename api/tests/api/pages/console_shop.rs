@@ -74,7 +74,8 @@ async fn the_profile_is_saved_whole_or_shown_again_as_typed() {
         (&saved["url"], &saved["tax_basis_points"]),
         (&json!("https://shop.example"), &json!(1900))
     );
-    let (home, eu) = (&saved["shipping"][0], &saved["shipping"][1]);
+    let home = &saved["shipping"][0];
+    let eu = &saved["shipping"][1];
     assert_eq!(
         (&home["countries"], &home["free_from"]["amount"]),
         (&json!(["DE", "AT"]), &json!(20_000))
@@ -95,12 +96,14 @@ async fn the_profile_is_saved_whole_or_shown_again_as_typed() {
 async fn times_are_typed_and_read_in_the_shops_zone() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
-    let (product, day) = (site.product("Lamp", 1).await, clock_changes(&site, 10));
+    let product = site.product("Lamp", 1).await;
+    let day = clock_changes(&site, 10);
     browser
         .open(&format!("/console/sales/new?product_id={}", product["id"].as_str().unwrap()))
         .await;
     browser.shows("Opens at (Europe/Berlin)");
-    let (ten, twice) = (format!("{day}T10:00"), format!("{day}T02:30"));
+    let ten = format!("{day}T10:00");
+    let twice = format!("{day}T02:30");
     let fields = [
         ("product_id", product["id"].as_str().unwrap()),
         ("title", "Drop"),

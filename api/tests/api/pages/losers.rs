@@ -28,7 +28,8 @@ async fn signed_in<'s>(site: &'s Site, name: &str) -> Browser<'s> {
 
 impl Browser<'_> {
     async fn click(&mut self, sale: &Value, key: &str) {
-        let (id, price) = (sale["id"].as_str().unwrap(), &sale["price"]["amount"]);
+        let id = sale["id"].as_str().unwrap();
+        let price = &sale["price"]["amount"];
         "/orders".clone_into(&mut self.path);
         self.request(Some(format!("target={id}&price={price}&currency=KRW&key={key}"))).await;
     }
@@ -57,7 +58,8 @@ async fn a_winner_who_clicks_again_is_not_told_sold_out() {
     for limit in [1, 2] {
         let site = shop().await;
         let sale = last_unit(&site, limit).await;
-        let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+        let mut ann = signed_in(&site, "ann").await;
+        let mut bob = signed_in(&site, "bob").await;
         ann.click(&sale, "won").await;
         let order = ann.path.clone();
         assert!(order.starts_with("/orders/ord_"), "{}", ann.page);
@@ -80,7 +82,8 @@ async fn a_winner_who_clicks_again_is_not_told_sold_out() {
 async fn a_unit_that_comes_back_is_sold_at_once() {
     let site = shop().await;
     let sale = last_unit(&site, 1).await;
-    let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+    let mut ann = signed_in(&site, "ann").await;
+    let mut bob = signed_in(&site, "bob").await;
     ann.click(&sale, "won").await;
     bob.lose(&sale).await;
     let cancel = format!("{}/cancellations", ann.path);
@@ -94,7 +97,8 @@ async fn a_unit_that_comes_back_is_sold_at_once() {
 async fn an_ended_session_and_another_language_get_their_own_pages() {
     let site = shop().await;
     let sale = last_unit(&site, 1).await;
-    let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+    let mut ann = signed_in(&site, "ann").await;
+    let mut bob = signed_in(&site, "bob").await;
     signed_in(&site, "eve").await.click(&sale, "won").await;
     bob.lose(&sale).await;
     ann.language = "ko";

@@ -60,7 +60,9 @@ struct Browser<'s> {
 
 impl<'s> Browser<'s> {
     fn new(site: &'s Site) -> Self {
-        let (cookies, path, page) = (BTreeMap::new(), String::new(), String::new());
+        let cookies = BTreeMap::new();
+        let path = String::new();
+        let page = String::new();
         Self { site, cookies, path, page, status: 0, language: "en" }
     }
 
@@ -312,7 +314,8 @@ async fn files_of_pages_are_kept_for_good_and_pages_for_a_second() {
     }
     assert!(bytes < 60_000, "a first page has {bytes} bytes");
     assert_eq!(site.get("/assets/shop-0.css").send().await.status, 404);
-    let (master, dir) = (MasterKey::generate().unwrap(), tempfile::tempdir().unwrap());
+    let master = MasterKey::generate().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let without = Site::serving_faces(
         site.node.clone(),
         &master,

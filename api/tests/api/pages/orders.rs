@@ -119,7 +119,8 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn at_level_1_the_address_comes_first() {
     let site = shop_at(Level::FIRST).await;
-    let (lamp, mut browser) = (lamp(&site).await, Browser::of_customer(&site, 1));
+    let lamp = lamp(&site).await;
+    let mut browser = Browser::of_customer(&site, 1);
     browser.buy(&site.product("Ticket", 1).await, "1").await;
     browser.open(&path(&lamp, "/products", "")).await;
     browser.submit("/orders", &[]).await;
@@ -140,7 +141,8 @@ async fn at_level_1_the_address_comes_first() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_changed_price_is_shown_and_asked_for_again() {
     let site = shop().await;
-    let (lamp, mut browser) = (lamp(&site).await, Browser::of_customer(&site, 1));
+    let lamp = lamp(&site).await;
+    let mut browser = Browser::of_customer(&site, 1);
     browser.open(&path(&lamp, "/products", "")).await;
     set_price(&site, &lamp, 150_000).await;
     browser.submit("/orders", &[("quantity", "2")]).await;
@@ -170,7 +172,8 @@ async fn a_changed_price_is_shown_and_asked_for_again() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_form_with_a_bad_number_orders_nothing() {
     let site = shop().await;
-    let (lamp, mut browser) = (lamp(&site).await, Browser::of_customer(&site, 1));
+    let lamp = lamp(&site).await;
+    let mut browser = Browser::of_customer(&site, 1);
     for (field, value) in [("quantity", "two"), ("quantity", "0"), ("price", "1.5")] {
         browser.open(&path(&lamp, "/products", "")).await;
         browser.submit("/orders", &[(field, value)]).await;
@@ -211,7 +214,8 @@ async fn the_address_changes_until_the_order_is_shipped() {
     let mut browser = Browser::of_customer(&site, 1);
     let order = browser.buy(&lamp(&site).await, "1").await;
     browser.pay().await;
-    let (address, api) = (format!("{order}/address"), format!("/v1{order}"));
+    let address = format!("{order}/address");
+    let api = format!("/v1{order}");
     let stored = async || site.get(&api).token(&site.customer(1)).send().await.is(200);
     browser.submit(&address, &[("recipient", "Bo"), ("phone", "none"), ("line1", "Road 1")]).await;
     assert_eq!(stored().await["address"]["line1"], "Ringstrasse 1");
@@ -241,7 +245,8 @@ async fn the_address_changes_until_the_order_is_shipped() {
 async fn a_return_is_confirmed_withdrawn_rejected_and_refunded_as_promised() {
     let site = shop().await;
     let terms = json!({ "no_shipping": false, "returnable": false, "ships_from": "2099-03-01" });
-    let (lamp, print) = (lamp(&site).await, site.product_of("Print", 1, &terms).await);
+    let lamp = lamp(&site).await;
+    let print = site.product_of("Print", 1, &terms).await;
     let mut browser = Browser::of_customer(&site, 1);
     browser.wish(&lamp).await;
     browser.submit("/wishlist", &[("quantity", "3")]).await;
@@ -331,7 +336,8 @@ async fn an_expired_order_and_its_reinstatement_link_to_each_other() {
     let expired = Browser::of_customer(&site, 1).buy(&lamp(&site).await, "1").await;
     staff(&site, "/test-clock/advances", json!({ "seconds": DAY })).await;
     let new = staff(&site, &format!("{expired}/reinstatements"), json!({})).await;
-    let (new, mut browser) = (path(&new, "/orders", ""), Browser::of_customer(&site, 1));
+    let new = path(&new, "/orders", "");
+    let mut browser = Browser::of_customer(&site, 1);
     for (from, to) in [(&expired, &new), (&new, &expired)] {
         browser.open(from).await;
         browser.shows(&format!("href=\"{to}\""));
@@ -341,7 +347,8 @@ async fn an_expired_order_and_its_reinstatement_link_to_each_other() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_link_to_an_order_leads_through_the_login_and_back() {
     let site = shop().await;
-    let (mut owner, mut other) = (Browser::new(&site), Browser::of_customer(&site, 2));
+    let mut owner = Browser::new(&site);
+    let mut other = Browser::of_customer(&site, 2);
     owner.sign_up("kim@example.com").await;
     let order = owner.buy(&lamp(&site).await, "1").await;
     other.open(&order).await;

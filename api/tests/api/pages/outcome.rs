@@ -305,7 +305,8 @@ async fn an_exchange_is_named_on_the_page_of_all_sizes() {
     let enter = site.post(&format!("/v1/sales/{line}/waitlist-entries")).token(&site.customer(1));
     let entry = enter.key("k").json(&json!({ "quantity": 1 })).send().await.is(201);
     let console = format!("{}?variant={line}", path(&sale, "/console/sales", ""));
-    let (entrants, staff) = (vec![(1, entry)], staff(&site, Role::Admin));
+    let entrants = vec![(1, entry)];
+    let staff = staff(&site, Role::Admin);
     let mut draw = Draw { site: &site, sale: sale.clone(), entrants, staff, console };
     advance(&site, 61).await;
     let exchange = format!("{}/exchanges", draw.order_of(0).await);
@@ -323,7 +324,8 @@ async fn an_exchange_is_named_on_the_page_of_all_sizes() {
 async fn staff_find_export_and_remove_an_entry_and_its_owner_reads_why() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
-    let (list, entry) = (format!("{}/entries", draw.console), draw.entrants[0].1.clone());
+    let list = format!("{}/entries", draw.console);
+    let entry = draw.entrants[0].1.clone();
     let line = draw.line().await;
     let customer = owner(&line, &entry);
     draw.staff.open(&draw.console).await;
@@ -374,7 +376,8 @@ async fn a_long_line_has_pages_and_is_searched_by_e_mail_address() {
     }
     let mut kim = Browser::new(&site);
     kim.sign_up("kim@example.com").await;
-    let (mut staff, list) = (draw.staff, format!("{}/entries", draw.console));
+    let mut staff = draw.staff;
+    let list = format!("{}/entries", draw.console);
     let enter = site.post(&path(&draw.sale, "/v1/sales", "/waitlist-entries")).key("k");
     let enter = enter.token(&kim.cookies["__Host-fc_at"]).json(&json!({ "quantity": 1 }));
     let entry = enter.send().await.is(201);
@@ -415,11 +418,13 @@ async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
     let limits = RateLimits { loopback: true, ..RateLimits::default() };
     let options = ApiOptions { limits, test_clock: true, ..ApiOptions::default() };
     let site = Site::start_with(options).await;
-    let (parent, mut variants) = (site.product("Runner", 0).await, Vec::new());
+    let parent = site.product("Runner", 0).await;
+    let mut variants = Vec::new();
     for label in 0..100 {
         let options = json!({ "Size": label.to_string() });
         let body = json!({ "parent_id": parent["id"], "options": options, "stock": 1 });
-        let (key, token) = (format!("size-{label}"), site.token((1 << 72) + label, Role::Admin));
+        let key = format!("size-{label}");
+        let token = site.token((1 << 72) + label, Role::Admin);
         let created = eventually(async || {
             let reply =
                 site.post("/v1/admin/products").key(&key).token(&token).json(&body).send().await;

@@ -210,7 +210,8 @@ async fn watchers_at_the_same_address_take_neither_the_order_page_nor_a_cached_o
     let limits = RateLimits { loopback: true, public_read_ip, ..RateLimits::default() };
     let (site, _) = shop_with(ApiOptions { limits, ..ApiOptions::default() }).await;
     let page = path(&site.sale(2, 1).await, "/sales", "");
-    let (mut ann, mut watcher) = (Browser::of_customer(&site, 1), Browser::new(&site));
+    let mut ann = Browser::of_customer(&site, 1);
+    let mut watcher = Browser::new(&site);
     ann.open(&page).await;
     let cached_at = tokio::time::Instant::now();
     while site.get("/v1/time").send().await.status != 429 {}

@@ -103,7 +103,8 @@ fn pairs(typed: &str) -> Vec<(&str, &str)> {
 async fn check(browser: &mut Browser<'_>, action: &str, typed: &str, error: &str) {
     let typed = pairs(typed);
     post(browser, action, &typed).await;
-    let (page, wrong) = (&browser.page, typed.last().unwrap().0);
+    let page = &browser.page;
+    let wrong = typed.last().unwrap().0;
     let case = format!("{action} {wrong} in {}: {} {page}", browser.language, browser.status);
     assert!((400..500).contains(&browser.status), "{case}");
     assert!(page.contains(&format!("action=\"{action}\"")), "not the same form: {case}");
@@ -150,7 +151,8 @@ async fn verified(site: &Site, email: &str) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
     let site = shop().await;
-    let (mut buyer, mut admin) = (Browser::new(&site), staff(&site, Role::Admin));
+    let mut buyer = Browser::new(&site);
+    let mut admin = staff(&site, Role::Admin);
     buyer.sign_up("kim@example.com").await;
     let product = site.product_of("Lamp", 9, &json!({ "no_shipping": false })).await;
     let product = text(&product, "id");
@@ -189,7 +191,8 @@ async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn values_are_read_as_people_type_and_paste_them() {
     let site = shop().await;
-    let (mut buyer, mut admin) = (Browser::new(&site), staff(&site, Role::Admin));
+    let mut buyer = Browser::new(&site);
+    let mut admin = staff(&site, Role::Admin);
     let typed =
         "name=Mug|price=€ 5,50|stock=1,000|no_shipping=Y|ships_from=2027. 3. 1.|sku=\u{200b}";
     post(&mut admin, "/console/products", &pairs(typed)).await;

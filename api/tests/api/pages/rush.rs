@@ -118,7 +118,8 @@ async fn a_reset_that_waits_keeps_its_link() {
         let token = mail.split_once("rst_")?.1.replace("=\r\n", "");
         Some(format!("/password/rst_{}", token.split_whitespace().next()?))
     });
-    let (link, mut browser) = (link.await, Browser::new(&site));
+    let link = link.await;
+    let mut browser = Browser::new(&site);
     browser.open(&link).await;
     let busy = passwords.occupy().await;
     browser.submit(&link, &[("password", "quite another one")]).await;

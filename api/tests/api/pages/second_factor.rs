@@ -73,7 +73,8 @@ async fn an_admin_resets_a_factor_on_the_page_of_its_user() {
 async fn a_sign_up_accepts_the_terms_that_its_form_showed() {
     let site = shop().await;
     patch(&site, "shop", &json!({ "pages": { "terms": "First.", "privacy": "Private." } })).await;
-    let (mut browser, email) = (Browser::new(&site), "kim@example.com");
+    let mut browser = Browser::new(&site);
+    let email = "kim@example.com";
     browser.open("/sign-up").await;
     browser.submit("/sign-up", &[("email", email)]).await;
     browser.shows("you accept the <a href=\"/legal/terms\"");

@@ -31,7 +31,8 @@ async fn the_link_creates_the_admin_once_and_leads_to_the_checklist() {
     let text = String::from_utf8(page.body).unwrap();
     assert_eq!(text.matches(&link["/setup?token=".len()..]).count(), 1, "only in the form");
 
-    let (mut ann, mut late) = (Browser::new(&site), Browser::new(&site));
+    let mut ann = Browser::new(&site);
+    let mut late = Browser::new(&site);
     ann.open(&link).await;
     late.open(&link).await;
     let form = |email, password| {
@@ -67,8 +68,10 @@ async fn only_a_whole_and_fresh_token_of_this_cluster_works_and_for_one_admin() 
         setup_url: Some("https://shop.example".into()),
         ..ApiOptions::default()
     };
-    let (site, other) = (Site::start_at(Level::FIRST, options).await, Site::start().await);
-    let (old, same_key) = (token(&site), setup_token(&other.node, &site.keys).unwrap());
+    let site = Site::start_at(Level::FIRST, options).await;
+    let other = Site::start().await;
+    let old = token(&site);
+    let same_key = setup_token(&other.node, &site.keys).unwrap();
     let prolonged = format!("B{}", &old[1..]);
     for wrong in ["", &old[..old.len() - 2], &prolonged, &same_key, &token(&other)] {
         create(&site, wrong, "ann@example.com").await.is_problem(403, "setup_link_invalid");

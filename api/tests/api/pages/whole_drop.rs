@@ -101,14 +101,15 @@ async fn the_chosen_colours_picture_is_shown_from_the_sale_page_to_the_mail() {
     assert_eq!((count(&site, "products").await, count(&site, "sales").await), (1, 1));
     assert_eq!(product_of(&site, &sale).await["images"][0]["id"], green);
 
-    let (mut buyer, page) = (Browser::new(&site), path(&sale, "/sales", ""));
+    let mut buyer = Browser::new(&site);
+    let page = path(&sale, "/sales", "");
     buyer.sign_up("kim@example.com").await;
     buyer.open(&page).await;
     buyer.shows("<legend>Tone</legend>");
     buyer.lacks("<b>");
     assert!(gallery(&buyer).contains(&green) && !gallery(&buyer).contains(&black));
-    let (link, target) =
-        (buyer.after("<noscript><a href=\""), text(&sale["variants"][2], "sale_id"));
+    let link = buyer.after("<noscript><a href=\"");
+    let target = text(&sale["variants"][2], "sale_id");
     let product = format!("/products/{}", text(&sale["variants"][2], "product_id"));
     for (url, is_size_chosen) in
         [(link, false), (product, true), (format!("{page}?variant={target}"), true)]
@@ -142,7 +143,8 @@ async fn the_chosen_colours_picture_is_shown_from_the_sale_page_to_the_mail() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_waiting_room_of_a_draw_shows_the_colour_that_was_entered() {
     let site = shop().await;
-    let (mut admin, opens_at) = (staff(&site, Role::Admin), site.instant(3_600_000));
+    let mut admin = staff(&site, Role::Admin);
+    let opens_at = site.instant(3_600_000);
     let (sale, [green, black]) =
         hoodie(&mut admin, &[("opening.mode", "local"), ("opens_at", &opens_at)]).await;
     let mut buyer = Browser::of_customer(&site, 1);
@@ -156,7 +158,8 @@ async fn the_waiting_room_of_a_draw_shows_the_colour_that_was_entered() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refused_grid_creates_nothing_and_keeps_its_cells_and_pictures() {
     let site = shop().await;
-    let (mut admin, picture) = (staff(&site, Role::Operator), upload(&site, 1).await);
+    let mut admin = staff(&site, Role::Operator);
+    let picture = upload(&site, 1).await;
     let product = [("name", "Hoodie"), ("price", "89EUR"), ("images1.0.id", picture.as_str())];
     let long = "x".repeat(201);
     for (field, typed, wrong, why) in [
@@ -197,7 +200,8 @@ async fn only_staff_see_a_draft_and_they_see_it_as_buyers_will() {
     let mut admin = staff(&site, Role::Admin);
     let draft = [("draft", "true"), ("disclosure", "bucketed"), ("admit_per_second", "5")];
     let (sale, [_, black]) = hoodie(&mut admin, &draft).await;
-    let (page, preview) = (path(&sale, "/sales", ""), path(&sale, "/sales", "/preview"));
+    let page = path(&sale, "/sales", "");
+    let preview = path(&sale, "/sales", "/preview");
     let product = format!("/products/{}", text(&sale, "product_id"));
     admin.shows(&format!("href=\"{preview}\""));
 
@@ -205,7 +209,8 @@ async fn only_staff_see_a_draft_and_they_see_it_as_buyers_will() {
     let reply = site.get(&preview).header("cookie", &cookie).send().await;
     let headers = ["cache-control", "x-robots-tag"].map(|name| reply.header(name));
     assert_eq!((reply.status, headers), (200, [Some("no-store"), Some("noindex")]));
-    let (mut stranger, mut customer) = (Browser::new(&site), Browser::of_customer(&site, 1));
+    let mut stranger = Browser::new(&site);
+    let mut customer = Browser::of_customer(&site, 1);
     for url in
         ["/", &page, &preview, &format!("{page}/embed"), &product, &format!("{product}/preview")]
     {
@@ -242,7 +247,8 @@ async fn only_staff_see_a_draft_and_they_see_it_as_buyers_will() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_existing_product_gets_the_same_form_and_defaults() {
     let site = shop().await;
-    let (mut admin, opens_at) = (staff(&site, Role::Operator), site.instant(3_600_000));
+    let mut admin = staff(&site, Role::Operator);
+    let opens_at = site.instant(3_600_000);
     let hoodie = site.product("Hoodie", 0).await;
     let form = format!("/console/sales/new?product_id={}", text(&hoodie, "id"));
     admin.open(&path(&hoodie, "/console/products", "")).await;
@@ -277,7 +283,8 @@ async fn an_existing_product_gets_the_same_form_and_defaults() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_drop_copies_the_terms_of_the_last_and_takes_new_units() {
     let site = shop().await;
-    let (mut admin, opens_at) = (staff(&site, Role::Operator), site.instant(3_600_000));
+    let mut admin = staff(&site, Role::Operator);
+    let opens_at = site.instant(3_600_000);
     let terms = [
         ("per_customer_limit", "2"),
         ("waitlist", "true"),
@@ -365,7 +372,8 @@ async fn the_next_drop_adds_a_colour_once_even_if_it_is_sent_twice() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn at_level_5_the_form_asks_for_stock_first_and_offers_no_draft_of_a_public_product() {
     let site = Site::start_at(Level::FIFTH, ApiOptions::default()).await;
-    let (mut admin, hoodie) = (staff(&site, Role::Operator), site.product("Hoodie", 2).await);
+    let mut admin = staff(&site, Role::Operator);
+    let hoodie = site.product("Hoodie", 2).await;
     let form = format!("/console/sales/new?product_id={}", text(&hoodie, "id"));
     admin.open(&form).await;
     admin.lacks("Add stock first");
@@ -402,7 +410,8 @@ async fn one_field_changes_the_pictures_of_all_sizes_of_a_colour() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let (sale, [_, black]) = hoodie(&mut admin, &[]).await;
-    let (product, olive) = (product_of(&site, &sale).await, upload(&site, 3).await);
+    let product = product_of(&site, &sale).await;
+    let olive = upload(&site, 3).await;
     let page = path(&product, "/console/products", "/pictures");
     let field = format!("images-{}.0.id", text(&product["variants"][0], "id"));
     admin.open(&page).await;
@@ -438,7 +447,8 @@ async fn the_preview_of_a_draft_counts_the_units_that_it_will_take_from_the_stoc
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_drop_copies_a_price_only_if_the_last_sale_had_one_of_its_own() {
     let site = shop().await;
-    let (mut admin, lamp) = (staff(&site, Role::Operator), site.product("Lamp", 9).await);
+    let mut admin = staff(&site, Role::Operator);
+    let lamp = site.product("Lamp", 9).await;
     let form = format!("/console/sales/new?product_id={}", text(&lamp, "id"));
     site.sale_of(&lamp, json!({})).await;
     admin.open(&form).await;

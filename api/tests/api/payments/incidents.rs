@@ -24,7 +24,8 @@ async fn offers_stripe(shop: &Shop) -> bool {
 }
 
 fn thin(event: &Value) -> Value {
-    let (id, kind) = (&event["data"]["object"]["id"], &event["data"]["object"]["object"]);
+    let id = &event["data"]["object"]["id"];
+    let kind = &event["data"]["object"]["object"];
     let url = format!("/v1/{}s/{}", kind.as_str().unwrap(), id.as_str().unwrap());
     json!({
         "id": event["id"], "object": "v2.core.event", "livemode": false,

@@ -133,7 +133,8 @@ async fn webhooks_that_tell_nothing_new_cause_no_call() {
     let calls = || (shop.stripe.calls(), shop.toss.calls());
     let deliver_twice = async || {
         shop.idle().await;
-        let (before, events) = (calls(), (shop.stripe.take_events(), shop.toss.take_events()));
+        let before = calls();
+        let events = (shop.stripe.take_events(), shop.toss.take_events());
         for _ in 0..2 {
             for event in &events.0 {
                 shop.stripe.send(&shop.site, event).await.is(200);

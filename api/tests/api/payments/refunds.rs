@@ -366,7 +366,8 @@ async fn a_forged_toss_webhook_refunds_nothing() {
 #[tokio::test]
 async fn money_that_was_paid_by_transfer_is_owed_until_staff_have_sent_it_back() {
     let shop = start().await;
-    let (buyer, _kept) = (shop.buyer().await, shop.paid("toss").await);
+    let buyer = shop.buyer().await;
+    let _kept = shop.paid("toss").await;
     settle(&shop.site, &buyer.order).await;
     assert_eq!(shop.listed("owed").await, [""; 0]);
     buyer.cancel().await;

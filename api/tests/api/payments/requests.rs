@@ -164,8 +164,8 @@ async fn without_webhooks_a_buyer_who_closed_the_tab_is_charged_when_the_hold_en
 async fn a_late_webhook_does_not_charge_a_buyer_who_has_switched_or_canceled() {
     let shop = Shop::start().await;
     shop.stripe.hold(Operation::Void);
-    let (mut switched, canceled) =
-        (shop.authorized("stripe").await, shop.authorized("stripe").await);
+    let mut switched = shop.authorized("stripe").await;
+    let canceled = shop.authorized("stripe").await;
     switched.choose("toss").await.is(201);
     canceled.cancel().await;
     shop.deliver().await;

@@ -127,10 +127,8 @@ async fn stripe_gets_the_order_number_and_only_for_automatic_methods_the_address
             .is(200);
         assert_eq!(saved["methods"], methods);
         let buyer = shop.paid("stripe").await;
-        let (sent, number) = (
-            shop.stripe.books(|it| it.intents[&buyer.reference].params.clone()),
-            &buyer.order["number"],
-        );
+        let sent = shop.stripe.books(|it| it.intents[&buyer.reference].params.clone());
+        let number = &buyer.order["number"];
         assert_eq!(sent["description"], format!("Lamp ({})", number.as_str().unwrap()));
         assert_eq!(
             (&sent["metadata"]["order_number"], &sent["capture_method"]),

@@ -11,7 +11,8 @@ pub(super) async fn transfer(shop: &Shop, order: &Value, body: Value) -> Reply {
 #[tokio::test]
 async fn a_part_payment_mails_the_missing_amount_and_a_surplus_is_not_revenue() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     ann.mails().await;
     let part = transfer(&shop, &order, json!({ "amount": 10_000, "reference": "A" })).await.is(201);
@@ -53,7 +54,8 @@ async fn a_part_payment_mails_the_missing_amount_and_a_surplus_is_not_revenue() 
 #[tokio::test]
 async fn a_late_transfer_reinstates_its_order_with_one_mail_that_asks_for_no_money() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     advance(&shop.site, 5 * DAY).await;
     has_status(&shop, &order, "expired").await;
@@ -69,7 +71,8 @@ async fn a_late_transfer_reinstates_its_order_with_one_mail_that_asks_for_no_mon
 #[tokio::test]
 async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     advance(&shop.site, 5 * DAY).await;
     has_status(&shop, &order, "expired").await;
@@ -89,7 +92,8 @@ async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
 async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
     for (amount, surplus) in [(18_000, 0), (20_000, 2_000)] {
         let shop = bank_shop().await;
-        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let ann = shop.person("ann").await;
+        let lamp = shop.lamp(json!({})).await;
         let order = ann.order(&[line_of(&lamp, 1)]).await;
         advance(&shop.site, 5 * DAY).await;
         has_status(&shop, &order, "expired").await;
@@ -110,7 +114,8 @@ async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
 #[tokio::test]
 async fn a_part_payment_is_rebooked_when_the_orders_tax_country_changes() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
     ann.mails().await;
@@ -129,7 +134,8 @@ async fn a_part_payment_is_rebooked_when_the_orders_tax_country_changes() {
 #[tokio::test]
 async fn a_reversed_transfer_is_removed_from_its_month_and_its_repayment_is_retracted() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let [wrong, right] = [-100, -50]
         .map(|days| format!("{}-15T12:00:00Z", &shop.site.instant(days * 24 * HOUR_MS)[..7]));
@@ -162,8 +168,10 @@ async fn a_reversed_transfer_is_removed_from_its_month_and_its_repayment_is_retr
 async fn every_request_that_changes_an_order_accepts_its_etag() {
     for level in [Level::FOURTH, Level::KNOWN] {
         let shop = Shop::at(level).await;
-        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
-        let (order, admin) = (ann.buy(&[line_of(&lamp, 1)]).await, shop.site.admin());
+        let ann = shop.person("ann").await;
+        let lamp = shop.lamp(json!({})).await;
+        let order = ann.buy(&[line_of(&lamp, 1)]).await;
+        let admin = shop.site.admin();
         let seen = shop.site.get(&path(&order, ORDERS, "")).token(&admin).send().await;
         let refund = async |key: &str| {
             let ask = shop.site.post(&path(&order, ORDERS, "/refunds")).token(&admin).key(key);
@@ -244,7 +252,8 @@ async fn the_summary_of_a_month_equals_its_transactions_also_across_an_upgrade()
 #[tokio::test]
 async fn the_amount_and_date_of_a_transfer_are_corrected_in_one_step_also_after_shipping() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let [wrong, right] = [-100, -50]
         .map(|days| format!("{}-15T12:00:00Z", &shop.site.instant(days * 24 * HOUR_MS)[..7]));
@@ -267,7 +276,8 @@ async fn the_amount_and_date_of_a_transfer_are_corrected_in_one_step_also_after_
 #[tokio::test]
 async fn a_part_payment_moves_to_the_reinstated_order_with_its_date() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let part = transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
     advance(&shop.site, 5 * DAY).await;

@@ -42,7 +42,8 @@ async fn paid_orders(shop: &Shop, product: &Value, count: u128) -> Vec<Value> {
 #[tokio::test]
 async fn shipping_leaves_out_what_may_not_leave_and_a_repeat_ships_nothing_twice() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let ticket = shop.site.product("Ticket", 5).await;
     let jacket = shop.lamp(json!({ "ships_from": "2099-06-01" })).await;
     let mut orders = Vec::new();

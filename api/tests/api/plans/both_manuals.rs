@@ -49,7 +49,8 @@ async fn settle(shop: &Shop, order: &Value, amount: i64) -> Value {
 #[tokio::test]
 async fn settlements_announce_the_whole_amount_and_a_duplicate_while_transfers_keep_their_events() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = async || ann.order(&[line_of(&lamp, 1)]).await;
 
     let overpaid = order().await;
@@ -85,7 +86,8 @@ async fn settlements_announce_the_whole_amount_and_a_duplicate_while_transfers_k
 #[tokio::test]
 async fn one_refund_stands_for_the_surplus_of_a_settlement_and_every_other_adds_to_the_debt() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let owed_after = async |order: &Value, amount: i64| {
         let refunded =
             shop.act(ORDERS, order, "/refunds", json!({ "amount": amount })).await.is(201);
@@ -116,8 +118,10 @@ async fn one_refund_stands_for_the_surplus_of_a_settlement_and_every_other_adds_
 #[tokio::test]
 async fn the_profile_can_require_a_phone_number_for_new_addresses_orders_and_entries() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
-    let (draw, mut silent) = (shop.draw(&lamp, 1).await, address());
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let draw = shop.draw(&lamp, 1).await;
+    let mut silent = address();
     silent.as_object_mut().unwrap().remove("phone");
     let saved = ann.send("POST", "/v1/me/addresses", silent.clone()).await.is(201);
     let lines = [line_of(&lamp, 1)];
@@ -145,7 +149,8 @@ async fn a_delivery_counts_from_its_time_and_reopens_an_order_only_within_the_ne
     let shop = Shop::start().await;
     let timers = json!({ "deliver_after_seconds": 2 * DAY, "return_window_seconds": 14 * DAY, "ship_after_seconds": null });
     shop.set(timers).await.is(200);
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let mut orders = Vec::new();
     for _ in 0..4 {
         let order = ann.buy(&[line_of(&lamp, 1)]).await;
@@ -182,7 +187,8 @@ async fn a_delivery_counts_from_its_time_and_reopens_an_order_only_within_the_ne
 #[tokio::test]
 async fn a_couriers_file_skips_return_labels_and_other_shops_but_not_a_typing_error() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let mut numbers = Vec::new();
     for _ in 0..3 {
         numbers.push(ann.buy(&[line_of(&lamp, 1)]).await["number"].as_str().unwrap().to_owned());

@@ -10,7 +10,8 @@ use super::*;
 async fn admins_get_a_daily_mail_of_pending_work_unless_it_is_turned_off() {
     let shop = Shop::start().await;
     crate::accounts::admin(&shop.site).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     ann.buy(&[line_of(&lamp, 1)]).await;
     advance(&shop.site, DAY).await;
     let mail = shop

@@ -11,9 +11,11 @@ const REVEALS: &str = "/v1/admin/order-reveals";
 #[tokio::test]
 async fn the_customers_of_a_page_cost_one_audit_entry() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let orders = [ann.buy(&[line_of(&lamp, 1)]).await, ann.order(&[line_of(&lamp, 1)]).await];
-    let (ids, admin) = (orders.clone().map(|it| it["id"].clone()), shop.site.admin());
+    let ids = orders.clone().map(|it| it["id"].clone());
+    let admin = shop.site.admin();
     let reveal = async |token: &str, body: Value| shop.send("POST", REVEALS, token, &body).await;
     let entries = async || {
         shop.get("/v1/admin/audit-log?limit=100").await["data"].as_array().unwrap().clone()
@@ -43,8 +45,9 @@ async fn the_customers_of_a_page_cost_one_audit_entry() {
 #[tokio::test]
 async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
     let shop = Shop::start().await;
-    let (ann, lamp, admin) =
-        (shop.person("ann").await, shop.lamp(json!({})).await, shop.site.admin());
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let admin = shop.site.admin();
     let shade = shop.site.product_of("Shade", 5, &json!({ "no_shipping": false })).await;
     let ticket = shop.site.product("Ticket", 5).await;
     let parcel = ann.buy(&[line_of(&lamp, 2), line_of(&shade, 1), line_of(&ticket, 1)]).await;
@@ -97,7 +100,8 @@ async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
 #[tokio::test]
 async fn revenue_counts_money_on_the_day_it_moves_in_the_time_zone_of_the_shop() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let first = next_morning(&shop.site).await;
     let order = ann.buy(&[line_of(&lamp, 2)]).await;
     ann.buy(&[line_of(&lamp, 1)]).await;
@@ -130,10 +134,8 @@ async fn revenue_counts_money_on_the_day_it_moves_in_the_time_zone_of_the_shop()
 #[tokio::test]
 async fn an_upgrade_keeps_taxes_and_says_since_when_it_counts() {
     let shop = Shop::at(Level::SECOND).await;
-    let (ann, book) = (
-        shop.person("ann").await,
-        shop.lamp(json!({ "price": won(2_000), "tax_basis_points": 700 })).await,
-    );
+    let ann = shop.person("ann").await;
+    let book = shop.lamp(json!({ "price": won(2_000), "tax_basis_points": 700 })).await;
     shop.set_profile(
         json!({ "tax_basis_points": 1900, "shipping": [{ "countries": ["*"], "fee": won(490) }] }),
     )
@@ -160,7 +162,8 @@ async fn an_upgrade_keeps_taxes_and_says_since_when_it_counts() {
 #[tokio::test]
 async fn the_books_show_the_tax_of_refunds_and_of_exports() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({ "price": won(11_900) })).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({ "price": won(11_900) })).await;
     let rule = |tax: Value| json!({ "tax_basis_points": 1900, "shipping": [{ "countries": ["KR"], "fee": won(0), "tax_basis_points": tax }] });
     shop.set_profile(rule(Value::Null)).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 5, "per_customer_limit": 5 })).await;

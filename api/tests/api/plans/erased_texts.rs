@@ -196,7 +196,8 @@ async fn eight_digits(site: &Site, subject: &str) -> String {
 
 /// Creates the buyer, and sends what concerns their account.
 async fn write_account(writer: &Writer<'_>) -> Value {
-    let (site, none) = (&writer.shop.site, &Value::Null);
+    let site = &writer.shop.site;
+    let none = &Value::Null;
     let first = "zqxmark-before@example.com";
     let token = verified(site, first).await;
     let body = json!({ "email": first, "password": PASSWORD, "verification_token": token });
@@ -237,7 +238,8 @@ async fn write_places(writer: &Writer<'_>, own: &str) {
 
 /// Sends what concerns the buyer's orders.
 async fn write_orders(writer: &Writer<'_>, own: &str) {
-    let (shop, none) = (writer.shop, &Value::Null);
+    let shop = writer.shop;
+    let none = &Value::Null;
     let admin = &shop.site.admin();
     let lamp = shop.lamp(json!({})).await;
     let lines = json!({ "lines": [line_of(&lamp, 1)] });
@@ -326,7 +328,8 @@ async fn no_text_about_a_buyer_outlives_their_erasure() {
 #[tokio::test]
 async fn texts_from_level_6_are_still_compared_and_are_cleared_by_an_erasure() {
     let shop = Shop::at(Level::SIXTH).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let transfer = async |reference: &str| {
         let body = json!({ "amount": 5_000, "reference": reference });

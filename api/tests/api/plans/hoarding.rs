@@ -6,7 +6,8 @@ use crate::files::export;
 #[tokio::test]
 async fn a_packed_order_is_the_shops_to_cancel() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     export(&shop.site, "parcels?reason=Courier", &shop.site.admin()).await;
 
@@ -29,8 +30,10 @@ async fn a_packed_order_is_the_shops_to_cancel() {
 #[tokio::test]
 async fn exactly_the_orders_in_a_file_are_marked_as_packed() {
     let shop = Shop::start().await;
-    let (ann, admin) = (shop.person("ann").await, shop.site.admin());
-    let (lamp, shade) = (shop.lamp(json!({})).await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let admin = shop.site.admin();
+    let lamp = shop.lamp(json!({})).await;
+    let shade = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 2, "per_customer_limit": 2 })).await;
     let listed = ann.buy(&[line_of(&sale, 1)]).await;
     let other = ann.buy(&[line_of(&shade, 1)]).await;
@@ -52,9 +55,11 @@ async fn exactly_the_orders_in_a_file_are_marked_as_packed() {
 #[tokio::test]
 async fn a_blocked_buyer_cannot_return_with_another_account_of_the_same_mailbox() {
     let shop = Shop::start().await;
-    let (ann, again) = (shop.person("ann").await, shop.person("ann+2").await);
+    let ann = shop.person("ann").await;
+    let again = shop.person("ann+2").await;
     let sale = async |more| shop.site.sale_of(&shop.lamp(json!({})).await, more).await;
-    let (earlier, by_mailbox) = (sale(json!({})).await, sale(json!({})).await);
+    let earlier = sale(json!({})).await;
+    let by_mailbox = sale(json!({})).await;
     let by_account = sale(json!({ "limit_by": ["account"] })).await;
     let draw = shop.draw(&shop.lamp(json!({})).await, 1).await;
     let kept = again.order(&[line_of(&earlier, 1)]).await;
@@ -82,7 +87,8 @@ async fn after_three_unpaid_turns_a_turn_is_short_and_brings_no_mail() {
     let mut held = people[1].order(&[line_of(&sale, 1)]).await;
 
     for turn in 0..8 {
-        let (next, holder) = (&people[turn % 2], &people[1 - turn % 2]);
+        let next = &people[turn % 2];
+        let holder = &people[1 - turn % 2];
         let entry = next.join(&sale, 1).await;
         shop.forget_mails().await;
         holder.act(&held, "/cancellations", json!({})).await.is(201);

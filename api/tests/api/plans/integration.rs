@@ -24,7 +24,8 @@ async fn events_of(shop: &Shop, order: &Value) -> Vec<Value> {
 #[tokio::test]
 async fn each_part_payment_surplus_and_refund_emits_one_event() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     for amount in [10_000, 9_000] {
         shop.act(ORDERS, &order, "/transfers", json!({ "amount": amount })).await.is(201);
@@ -55,7 +56,8 @@ async fn each_part_payment_surplus_and_refund_emits_one_event() {
 #[tokio::test]
 async fn an_incremental_export_has_a_backdated_transfer_once() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     ann.buy(&[line_of(&lamp, 2)]).await;
     wait(&shop, 2).await;
@@ -86,7 +88,8 @@ async fn a_late_report_of_a_delivery_starts_the_return_window_again() {
     shop.set(json!({ "deliver_after_seconds": 7 * DAY, "return_window_seconds": 14 * DAY }))
         .await
         .is(200);
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     for (late_days, status) in [(3, "delivered"), (15, "confirmed"), (3, "return_requested")] {
         let order = ann.buy(&[line_of(&lamp, 1)]).await;
         shop.act(ORDERS, &order, "/shipments", json!({})).await.is(201);
@@ -112,7 +115,8 @@ async fn a_late_report_of_a_delivery_starts_the_return_window_again() {
 #[tokio::test]
 async fn a_warehouse_finds_a_product_by_its_sku_and_what_is_on_the_shelf() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({ "sku": "L-1" })).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({ "sku": "L-1" })).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 4 })).await;
     let shipped = ann.buy(&[line_of(&lamp, 1)]).await;
     shop.act(ORDERS, &shipped, "/shipments", json!({})).await.is(201);
@@ -170,7 +174,8 @@ async fn the_event_stream_sends_its_position_first_and_heartbeats_while_the_log_
     };
     let entries_without_events = async {
         for _ in 0..120 {
-            let (path, body) = ("/v1/admin/test-clock/advances", json!({ "seconds": 1 }));
+            let path = "/v1/admin/test-clock/advances";
+            let body = json!({ "seconds": 1 });
             shop.send("POST", path, &shop.site.admin(), &body).await.is(201);
             tokio::time::sleep(Duration::from_millis(500)).await;
         }
@@ -188,9 +193,10 @@ async fn the_event_stream_sends_its_position_first_and_heartbeats_while_the_log_
 #[tokio::test]
 async fn a_delivery_is_accepted_during_an_early_return_but_not_after_a_full_refund() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
-    let (returned, lost) =
-        (ann.buy(&[line_of(&lamp, 2)]).await, ann.buy(&[line_of(&lamp, 1)]).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let returned = ann.buy(&[line_of(&lamp, 2)]).await;
+    let lost = ann.buy(&[line_of(&lamp, 1)]).await;
     for order in [&returned, &lost] {
         shop.act(ORDERS, order, "/shipments", json!({})).await.is(201);
     }

@@ -15,7 +15,8 @@ pub(super) async fn drawn(shop: &Shop, sale: &Value) -> Value {
 #[tokio::test]
 async fn an_entrant_hears_of_entering_of_a_lower_limit_and_of_the_turn() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.draw(&lamp, 2).await;
     let entry = ann.join(&sale, 2).await;
     let receipt = entry["draw"]["salt"].as_str().unwrap();
@@ -46,7 +47,8 @@ async fn a_new_cluster_gives_one_chance_to_each_mailbox() {
 #[tokio::test]
 async fn a_draw_that_is_put_off_keeps_its_entries_and_stays_public_when_it_is_withdrawn() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.draw(&lamp, 0).await;
     let entry = ann.join(&sale, 1).await;
     let before = shop.get(&path(&sale, "/v1/sales", "/draw")).await;
@@ -74,7 +76,8 @@ async fn a_draw_that_is_put_off_keeps_its_entries_and_stays_public_when_it_is_wi
 #[tokio::test]
 async fn a_line_stays_when_its_product_is_withdrawn() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 0, "waitlist": true })).await;
     let entry = ann.join(&sale, 1).await;
     for (draft, news) in [(true, "Drop is not on offer"), (false, "Drop is on offer again")] {
@@ -89,8 +92,9 @@ async fn a_line_stays_when_its_product_is_withdrawn() {
 #[tokio::test]
 async fn losers_hear_that_all_is_sold_and_that_the_sale_has_closed() {
     let shop = Shop::start().await;
-    let (ann, bo, cy) =
-        (shop.person("ann").await, shop.person("bo").await, shop.person("cy").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let cy = shop.person("cy").await;
     let lamp = shop.lamp(json!({})).await;
     let closes_at = shop.site.instant(HOUR_MS);
     let sale = shop.site.sale_of(&lamp, json!({ "waitlist": true, "closes_at": closes_at })).await;
@@ -114,7 +118,8 @@ async fn losers_hear_that_all_is_sold_and_that_the_sale_has_closed() {
 #[tokio::test]
 async fn a_turn_that_is_dropped_is_told() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 0, "waitlist": true })).await;
     ann.join(&sale, 1).await;
     let user = format!("/v1/admin/users/{}", ann.id);
@@ -126,7 +131,8 @@ async fn a_turn_that_is_dropped_is_told() {
 #[tokio::test]
 async fn a_buyer_lowers_the_quantity_of_a_place() {
     let shop = Shop::start().await;
-    let (ann, bo) = (shop.person("ann").await, shop.person("bo").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
     let terms = json!({ "waitlist": true, "per_customer_limit": 3 });
     let sale = shop.site.sale_of(&shop.lamp(json!({})).await, terms).await;
     let place = path(&ann.join(&sale, 3).await, ENTRIES, "");
@@ -145,7 +151,8 @@ async fn a_buyer_lowers_the_quantity_of_a_place() {
 #[tokio::test]
 async fn withdrawn_codes_let_nobody_in_and_one_unknown_code_withdraws_none() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "access": "code" })).await;
     let made = shop.act(SALES, &sale, "/access-codes", json!({ "count": 2 })).await.is(201);
     let [first, second] = [0, 1].map(|at| made["codes"][at].as_str().unwrap());

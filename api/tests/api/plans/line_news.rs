@@ -74,8 +74,9 @@ async fn without_line_mails_those_not_drawn_get_nothing() {
 #[tokio::test]
 async fn joining_a_waitlist_for_a_reservation_is_confirmed_by_mail() {
     let shop = Shop::start().await;
-    let (ann, bob, cat) =
-        (shop.person("ann").await, shop.person("bob").await, shop.person("cat").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
+    let cat = shop.person("cat").await;
     let sale = shop.site.sale_of(&shop.lamp(json!({})).await, json!({ "waitlist": true })).await;
     ann.order(&[line_of(&sale, 1)]).await;
     shop.set(json!({ "pay_within_seconds": 5 * DAY })).await.is(200);
@@ -94,7 +95,8 @@ async fn joining_a_waitlist_for_a_reservation_is_confirmed_by_mail() {
 #[tokio::test]
 async fn the_holder_of_a_reminder_hears_of_three_changes_of_plan_and_no_more() {
     let shop = Shop::start().await;
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     let at = |days: i64| shop.site.instant(days * 24 * HOUR_MS);
     let sale = shop.site.sale_of(&shop.lamp(json!({})).await, json!({ "opens_at": at(10) })).await;
     let book = async |person: &Person<'_>| {

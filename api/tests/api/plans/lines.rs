@@ -12,11 +12,14 @@ pub(super) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
 #[tokio::test]
 async fn a_call_off_refunds_a_ticket_in_a_shipped_order_and_flags_a_handed_over_ticket() {
     let shop = Shop::start().await;
-    let (ann, bo, cy) =
-        (shop.person("ann").await, shop.person("bo").await, shop.person("cy").await);
-    let (lamp, gig) = (shop.lamp(json!({})).await, shop.site.sale(5, 2).await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let cy = shop.person("cy").await;
+    let lamp = shop.lamp(json!({})).await;
+    let gig = shop.site.sale(5, 2).await;
     let both = [line_of(&gig, 1), line_of(&lamp, 1)];
-    let (mixed, handed) = (ann.buy(&both).await, bo.buy(&both[..1]).await);
+    let mixed = ann.buy(&both).await;
+    let handed = bo.buy(&both[..1]).await;
     cy.order(&both).await;
     shop.act(ORDERS, &mixed, "/shipments", json!({})).await.is(201);
     shop.act(ORDERS, &handed, "/deliveries", json!({})).await.is(201);
@@ -61,7 +64,8 @@ async fn a_pre_order_is_not_due_for_shipping_before_its_date() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let day = shop.site.instant(120 * 24 * HOUR_MS)[..10].to_owned();
-    let (now, later) = (shop.lamp(json!({})).await, shop.lamp(json!({ "ships_from": day })).await);
+    let now = shop.lamp(json!({})).await;
+    let later = shop.lamp(json!({ "ships_from": day })).await;
     let due = ann.buy(&[line_of(&now, 1)]).await;
     ann.mails().await;
     let waits = ann.buy(&[line_of(&now, 1), line_of(&later, 1)]).await;
@@ -82,9 +86,11 @@ async fn a_pre_order_is_not_due_for_shipping_before_its_date() {
 #[tokio::test]
 async fn an_order_that_changes_after_its_label_was_exported_needs_attention() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let one = [line_of(&lamp, 1)];
-    let (moved, canceled) = (ann.buy(&one).await, ann.buy(&one).await);
+    let moved = ann.buy(&one).await;
+    let canceled = ann.buy(&one).await;
     shop.table("parcels?reason=courier").await;
     advance(&shop.site, 1).await;
     let later = ann.buy(&one).await;
@@ -110,12 +116,14 @@ async fn an_order_that_changes_after_its_label_was_exported_needs_attention() {
 #[tokio::test]
 async fn a_ticket_blocks_an_erasure_only_for_the_return_window_after_its_sale() {
     let shop = Shop::start().await;
-    let (ann, bo, gig) =
-        (shop.person("ann").await, shop.person("bo").await, shop.site.sale(5, 1).await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let gig = shop.site.sale(5, 1).await;
     ann.buy(&[line_of(&gig, 1)]).await;
     bo.buy(&[line_of(&shop.site.product("Pass", 1).await, 1)]).await;
     let is_erased = async |person: &Person<'_>| {
-        let (user, admin) = (format!("/v1/admin/users/{}", person.id), shop.site.admin());
+        let user = format!("/v1/admin/users/{}", person.id);
+        let admin = shop.site.admin();
         let shown = shop.site.get(&user).token(&admin).send().await;
         let ask = shop.site.ask("DELETE", &user).header("if-match", shown.header("etag").unwrap());
         ask.token(&admin).send().await.status < 300
@@ -133,7 +141,8 @@ async fn a_ticket_blocks_an_erasure_only_for_the_return_window_after_its_sale() 
 #[tokio::test]
 async fn an_incomplete_or_damaged_return_refunds_the_units_received() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 3)]).await;
     shop.act(ORDERS, &order, "/shipments", json!({})).await.is(201);
     ann.act(&order, "/returns", json!({})).await.is(201);
@@ -161,8 +170,9 @@ async fn an_incomplete_or_damaged_return_refunds_the_units_received() {
 #[tokio::test]
 async fn the_door_list_contains_only_paid_unrefunded_tickets() {
     let shop = Shop::start().await;
-    let (ann, bo, gig) =
-        (shop.person("ann").await, shop.person("bo").await, shop.site.sale(5, 3).await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let gig = shop.site.sale(5, 3).await;
     let order = ann.buy(&[line_of(&gig, 3)]).await;
     shop.act(ORDERS, &order, "/refunds", json!({ "lines": [line_of(&gig, 1)] })).await.is(201);
     bo.order(&[line_of(&gig, 1)]).await;

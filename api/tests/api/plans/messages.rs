@@ -7,8 +7,9 @@ use super::*;
 #[tokio::test]
 async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
     let shop = Shop::start().await;
-    let (ann, bo, cy) =
-        (shop.person("ann").await, shop.person("bo").await, shop.person("cy").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let cy = shop.person("cy").await;
     let lamp = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "waitlist": true })).await;
     ann.order(&[line_of(&sale, 1)]).await;
@@ -49,7 +50,8 @@ async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
 #[tokio::test]
 async fn messages_are_listed_with_their_text_and_cannot_be_stopped_once_sent() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     ann.order(&[line_of(&lamp, 1)]).await;
     let body = json!({ "to": "buyers", "subject": "Late", "text": "Sorry." });
     let sent = shop.act(PRODUCTS, &lamp, "/messages", body.clone()).await.is(201);
@@ -63,7 +65,8 @@ async fn messages_are_listed_with_their_text_and_cannot_be_stopped_once_sent() {
 #[tokio::test]
 async fn a_message_with_a_wrong_field_goes_to_nobody() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     ann.order(&[line_of(&lamp, 1)]).await;
     let message =
         |subject: &str, text: &str| json!({ "to": "all", "subject": subject, "text": text });
@@ -78,7 +81,8 @@ async fn a_message_with_a_wrong_field_goes_to_nobody() {
         let reply = shop.act(PRODUCTS, &lamp, "/messages", body).await;
         assert_eq!(reply.json()["errors"][0]["pointer"], pointer, "{}", reply.json());
     }
-    let (to, body) = (path(&lamp, PRODUCTS, "/messages"), message("Late", "Text"));
+    let to = path(&lamp, PRODUCTS, "/messages");
+    let body = message("Late", "Text");
     let support = shop.site.token(9, Role::Support);
     shop.send("POST", &to, &support, &body).await.is_problem(403, "permission_denied");
     shop.act(SALES, &lamp, "/messages", body).await.is_problem(404, "not_found");
@@ -99,7 +103,8 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     }
     let [paid, mixed, unpaid, shipped, waiting] = &people[..] else { panic!("five") };
     shop.set_profile(json!({ "shipping": [{ "countries": ["KR"], "fee": won(3_000) }] })).await;
-    let (lamp, ticket) = (shop.lamp(json!({})).await, shop.site.product("Ticket", 5).await);
+    let lamp = shop.lamp(json!({})).await;
+    let ticket = shop.site.product("Ticket", 5).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 4, "waitlist": true })).await;
     let one = [line_of(&sale, 1)];
     let orders = [
@@ -112,7 +117,8 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     let entry = waiting.join(&sale, 1).await;
     shop.forget_mails().await;
 
-    let (to, reason) = (path(&sale, SALES, "/cancellations"), "The factory <burnt> down.");
+    let to = path(&sale, SALES, "/cancellations");
+    let reason = "The factory <burnt> down.";
     let body = json!({ "reason": reason });
     shop.send("POST", &to, &shop.site.operator(), &body).await.is_problem(403, "permission_denied");
     let blank = shop.act(SALES, &sale, "/cancellations", json!({ "reason": " " })).await;

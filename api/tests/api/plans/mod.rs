@@ -221,7 +221,8 @@ impl Shop {
 
     /// Waits until all mail that is due has been sent.
     async fn idle(&self) {
-        let (first, last) = (MessageId::new(0), MessageId::new(u128::MAX));
+        let first = MessageId::new(0);
+        let last = MessageId::new(u128::MAX);
         eventually(async || {
             let now = firstcome_api_types::rfc3339::parse(&self.site.instant(0)).unwrap();
             let left = self.site.node.read(|rows| {
@@ -277,7 +278,8 @@ impl Person<'_> {
     /// The mails that came since the last look.
     async fn mails(&self) -> Vec<Mail> {
         self.shop.idle().await;
-        let (to, mut read) = (format!("To: {}", self.email), self.shop.read.borrow_mut());
+        let to = format!("To: {}", self.email);
+        let mut read = self.shop.read.borrow_mut();
         let mut new = self.shop.site.mails();
         new.retain(|mail| mail.contains(&to) && !read.contains(mail));
         read.extend(new.clone());
@@ -300,7 +302,8 @@ impl Person<'_> {
 #[tokio::test]
 async fn level_2_keeps_its_rules_and_finalizing_mails_nobody() {
     let shop = Shop::at(Level::SECOND).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.draw(&lamp, 1).await;
     let entry = ann.join(&sale, 2).await;
     let order = ann.buy(&[line_of(&lamp, 2)]).await;

@@ -24,8 +24,9 @@ async fn two_rounds_of_a_pre_order_keep_their_own_days_in_orders_mails_exports_a
     let lamp = shop.lamp(json!({ "ships_from": own })).await;
     let first = shop.site.sale_of(&lamp, json!({ "ships_from": first_day })).await;
     let second = shop.site.sale_of(&lamp, json!({ "ships_from": second_day })).await;
-    let (ann, bob, cat) =
-        (shop.person("ann").await, shop.person("bob").await, shop.person("cat").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
+    let cat = shop.person("cat").await;
     let orders = [
         ann.buy(&[line_of(&first, 1)]).await,
         bob.buy(&[line_of(&second, 1)]).await,
@@ -82,8 +83,8 @@ async fn two_rounds_of_a_pre_order_keep_their_own_days_in_orders_mails_exports_a
 #[tokio::test]
 async fn a_later_day_of_shipping_is_an_item_act_of_a_draw() {
     let shop = Shop::start().await;
-    let (ann, lamp) =
-        (shop.person("ann").await, shop.lamp(json!({ "ships_from": "2099-06-01" })).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({ "ships_from": "2099-06-01" })).await;
     let sale = shop.draw(&lamp, 1).await;
     ann.join(&sale, 1).await;
     shop.patch(SALES, &sale, json!({ "ships_from": "2099-05-01" })).await.is(200);
@@ -126,7 +127,8 @@ async fn restock_adds_only_the_units_that_are_missing_and_adds_them_once() {
 #[tokio::test]
 async fn a_draft_sale_changes_nothing_for_the_public_until_it_is_published() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let seen = async || {
         let mut product = public(&shop, "/v1/products", &lamp, "").await.is(200);
         product["revision"].take();
@@ -225,7 +227,8 @@ async fn the_fields_of_the_next_drop_need_level_6() {
 async fn the_mails_of_an_order_say_where_to_pick_up_what_is_not_shipped() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "pickup_instructions": "Torstraße 1, Saturdays" })).await;
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     ann.buy(&[line_of(&shop.site.product("Bread", 1).await, 1)]).await;
     assert!(
         !ann.mails()
@@ -253,7 +256,8 @@ async fn a_draft_that_is_never_published_leaves_no_units_and_no_terms_behind() {
         shop.act(SALES, &draft().await, "/cancellations", json!({ "reason": "No." })).await.status
             < 300
     );
-    let (forgotten, published) = (draft().await, draft().await);
+    let forgotten = draft().await;
+    let published = draft().await;
     assert_eq!(shop.get(&path(&lamp, "/v1/products", "")).await["last_sale_id"], real["id"]);
     assert_eq!(shop.stock(&lamp).await["available"], 10);
     shop.patch(SALES, &published, json!({ "draft": false })).await.is(200);
@@ -270,7 +274,8 @@ async fn a_draft_that_is_never_published_leaves_no_units_and_no_terms_behind() {
 #[tokio::test]
 async fn the_mail_about_a_new_day_names_each_item_that_moved_and_the_day_of_the_parcel() {
     let shop = Shop::start().await;
-    let (ann, (parent, sizes)) = (shop.person("ann").await, shop.runner().await);
+    let ann = shop.person("ann").await;
+    let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, 0).await;
     let lamp = shop.lamp(json!({ "ships_from": "2099-08-01" })).await;
     ann.buy(&[line_of(&size(&sale, 0), 1), line_of(&size(&sale, 1), 1), line_of(&lamp, 1)]).await;

@@ -16,7 +16,8 @@ async fn as_staff(shop: &Shop, order: &Value) -> Value {
 #[tokio::test]
 async fn an_order_lists_its_actions_and_keeps_its_times() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = hold(&ann, &lamp).await;
     assert!(
         order["reservation"] == true && order["pay_by"].as_str() < order["full_pay_by"].as_str()
@@ -76,7 +77,8 @@ async fn the_confirmation_has_the_terms_of_the_commitment_and_a_part_payment_rep
         )
         .await;
     };
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     promise("5 days").await;
     let order = hold(&ann, &lamp).await;
     promise("2 days").await;
@@ -105,7 +107,8 @@ async fn the_confirmation_has_the_terms_of_the_commitment_and_a_part_payment_rep
 async fn a_free_reservation_cannot_be_marked_as_paid_at_any_level() {
     for level in [Level::FIFTH, Level::NEWEST] {
         let shop = Shop::at(level).await;
-        let (ann, gift) = (shop.person("ann").await, shop.lamp(json!({ "price": won(0) })).await);
+        let ann = shop.person("ann").await;
+        let gift = shop.lamp(json!({ "price": won(0) })).await;
         let body = json!({ "lines": [line_of(&gift, 1)], "address": address(), "reserve": true });
         let order = ann.send("POST", "/v1/orders", body).await.is(201);
         for body in [json!({}), json!({ "amount": 5, "accept_difference": true })] {
@@ -119,7 +122,8 @@ async fn a_free_reservation_cannot_be_marked_as_paid_at_any_level() {
 #[tokio::test]
 async fn the_new_commands_need_level_6() {
     let shop = Shop::at(Level::FIFTH).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     for reply in [
         ann.send(
@@ -148,7 +152,8 @@ async fn the_new_commands_need_level_6() {
 #[tokio::test]
 async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buyer() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     transfer(&shop, &order, json!({ "amount": 18_000, "reference": "Annabel Quist" }))
         .await
@@ -187,7 +192,8 @@ async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buy
 #[tokio::test]
 async fn changes_of_country_move_a_deposit_three_times_and_once_more_when_it_pays() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     transfer(&shop, &order, json!({ "amount": 6_000 })).await.is(201);
     for body in [tokyo(), json!({ "address": address() })].iter().cycle().take(10) {
@@ -225,9 +231,10 @@ async fn extending_a_sale_to_an_earlier_time_says_how_many_orders_keep_theirs() 
 async fn the_daily_mail_lists_awaited_transfers_even_if_nothing_else_waits() {
     let shop = bank_shop().await;
     crate::accounts::admin(&shop.site).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
-    let (later, sooner) =
-        (ann.order(&[line_of(&lamp, 1)]).await, ann.order(&[line_of(&lamp, 1)]).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let later = ann.order(&[line_of(&lamp, 1)]).await;
+    let sooner = ann.order(&[line_of(&lamp, 1)]).await;
     shop.act(ORDERS, &later, "/extensions", json!({ "add_seconds": 3_600 })).await.is(201);
     advance(&shop.site, DAY).await;
     let mail =

@@ -9,7 +9,8 @@ async fn refund(shop: &Shop, order: &Value, body: Value) -> Value {
 #[tokio::test]
 async fn a_parcel_that_nobody_reported_as_delivered_is_not_sold_again() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let mut orders = Vec::new();
     for _ in 0..3 {
         orders.push(ann.buy(&[line_of(&lamp, 1)]).await);
@@ -28,7 +29,8 @@ async fn a_parcel_that_nobody_reported_as_delivered_is_not_sold_again() {
 #[tokio::test]
 async fn staff_say_what_becomes_of_the_units_of_an_order_that_they_cancel() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let orders = [ann.buy(&[line_of(&lamp, 1)]).await, ann.order(&[line_of(&lamp, 2)]).await];
     for order in &orders {
         shop.act(ORDERS, order, "/cancellations", json!({ "restock": false })).await.is(201);
@@ -40,7 +42,8 @@ async fn staff_say_what_becomes_of_the_units_of_an_order_that_they_cancel() {
 async fn a_refund_of_lines_leaves_free_units_and_includes_a_fee_that_is_needless() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "shipping": [{ "countries": ["KR"], "fee": won(3_000) }] })).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let pass = shop.site.product_of("Pass", 5, &json!({ "price": won(0) })).await;
     let order = ann.buy(&[line_of(&lamp, 2), line_of(&pass, 2)]).await;
     refund(&shop, &order, json!({ "lines": [line_of(&lamp, 1)] })).await;
@@ -83,7 +86,8 @@ async fn a_buyer_cannot_cancel_a_final_ticket_or_after_the_last_day() {
 #[tokio::test]
 async fn a_buyer_returns_some_units_and_later_the_rest() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 3)]).await;
     shop.act(ORDERS, &order, "/shipments", json!({})).await.is(201);
     shop.act(ORDERS, &order, "/deliveries", json!({})).await.is(201);
@@ -123,7 +127,8 @@ async fn a_shipment_without_a_parcel_reaches_a_final_status() {
 #[tokio::test]
 async fn an_exchange_takes_only_units_that_nobody_waits_for() {
     let shop = Shop::start().await;
-    let (ann, bo) = (shop.person("ann").await, shop.person("bo").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, -1_000).await;
     let [small, medium, large] = [0, 1, 2].map(|at| size(&sale, at));
@@ -166,11 +171,13 @@ async fn a_buyer_hears_when_staff_send_an_unpaid_order_where_the_fee_is_another(
     let shop = Shop::start().await;
     let rule = |country: &str, fee: i64| json!({ "countries": [country], "fee": won(fee) });
     shop.set_profile(json!({ "shipping": [rule("KR", 3_000), rule("JP", 9_000)] })).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let mut abroad = address();
     (abroad["country"], abroad["city"]) = ("JP".into(), "Tokyo".into());
-    let (to, body) = (path(&order, ORDERS, "/address"), json!({ "address": abroad }));
+    let to = path(&order, ORDERS, "/address");
+    let body = json!({ "address": abroad });
     shop.send("PUT", &to, &shop.site.admin(), &body).await.is(200);
     ann.mail().await.says(&["Tokyo", "24,000"]);
 }

@@ -124,7 +124,8 @@ async fn staff_can_have_an_intervention_refused_and_then_repeat_it_with_the_same
 #[tokio::test]
 async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
     let shop = Shop::start().await;
-    let (ann, sale) = (shop.person("ann").await, entered(&shop, 1, 2).await);
+    let ann = shop.person("ann").await;
+    let sale = entered(&shop, 1, 2).await;
     let entry = ann.join(&sale, 1).await;
     ann.mails().await;
     let remove = async |reason: &str| {
@@ -170,7 +171,8 @@ async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
 #[tokio::test]
 async fn changes_that_hurt_entrants_are_mailed_and_always_shown_in_the_draw_outcome() {
     let shop = Shop::start().await;
-    let (ann, (parent, sizes)) = (shop.person("ann").await, shop.runner().await);
+    let ann = shop.person("ann").await;
+    let (parent, sizes) = shop.runner().await;
     let variants: Vec<_> =
         sizes.iter().map(|it| json!({ "product_id": it["id"], "units": 2 })).collect();
     let body = json!({
@@ -225,7 +227,8 @@ async fn changes_that_hurt_entrants_are_mailed_and_always_shown_in_the_draw_outc
 #[tokio::test]
 async fn a_buyer_is_notified_when_an_order_by_staff_ends_their_waitlist_entry() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop
         .site
         .sale_of(&lamp, json!({ "units": 1, "waitlist": true, "per_customer_limit": 2 }))

@@ -5,7 +5,8 @@ use super::*;
 #[tokio::test]
 async fn a_sale_without_a_price_follows_its_product_until_it_opens() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.draw(&lamp, 1).await;
     let opens_at = shop.site.instant(HOUR_MS);
     let own = shop.site.sale_of(&lamp, json!({ "opens_at": opens_at, "price": won(900) })).await;
@@ -50,10 +51,12 @@ async fn each_variant_follows_until_it_or_the_sale_gets_a_price() {
 #[tokio::test]
 async fn an_open_sale_gets_a_new_price_while_it_is_paused_and_orders_keep_theirs() {
     let shop = Shop::start().await;
-    let (ann, bo) = (shop.person("ann").await, shop.person("bo").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes[..2], -1_000).await;
-    let (small, price) = (size(&sale, 0), json!({ "price": won(20_000) }));
+    let small = size(&sale, 0);
+    let price = json!({ "price": won(20_000) });
     let order = ann.order(&[line_of(&small, 2)]).await;
     let entry = bo.join(&small, 1).await;
     shop.patch(SALES, &small, price.clone()).await.is_problem(409, "sale_open");
@@ -99,8 +102,9 @@ async fn a_later_variant_joins_a_sale_unless_its_draw_has_opened() {
 #[tokio::test]
 async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
     let shop = Shop::start().await;
-    let (ann, bo, cy) =
-        (shop.person("ann").await, shop.person("bo").await, shop.person("cy").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let cy = shop.person("cy").await;
     let lamp = shop.lamp(json!({ "ships_from": "2099-02-01" })).await;
     let sale = shop.site.sale_of(&lamp, json!({ "waitlist": true })).await;
     let waits = ann.buy(&[line_of(&sale, 1), line_of(&lamp, 1)]).await;
@@ -125,7 +129,8 @@ async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
 #[tokio::test]
 async fn a_new_shipping_fee_or_time_to_pay_reaches_the_line() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let sale = shop.site.sale_of(&lamp, json!({ "units": 0, "waitlist": true })).await;
     ann.join(&sale, 1).await;
     let rule = |country: &str, fee: i64| json!({ "countries": [country], "fee": won(fee) });
@@ -144,7 +149,8 @@ async fn a_new_shipping_fee_or_time_to_pay_reaches_the_line() {
 #[tokio::test]
 async fn an_order_keeps_the_seller_and_the_return_window_of_its_day() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     shop.set_profile(json!({ "seller": { "legal_name": "Old Ltd" } })).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     advance(&shop.site, 1).await;

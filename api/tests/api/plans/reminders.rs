@@ -33,7 +33,8 @@ async fn sale_in(shop: &Shop, ms: i64, mut more: Value) -> Value {
 async fn a_reminder_comes_an_hour_ahead_with_the_chosen_variant_and_follows_a_postponement() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "url": "https://shop.example" })).await;
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, 10 * DAY_MS).await;
     ann.reminder("GET", &sale).await.is_problem(404, "not_found");
@@ -94,9 +95,11 @@ async fn the_mail_about_a_draw_says_when_entries_close() {
 #[tokio::test]
 async fn booking_a_reminder_extends_only_the_session_that_booked_it() {
     let shop = Shop::start().await;
-    let (ann, site) = (shop.person("ann").await, &shop.site);
+    let ann = shop.person("ann").await;
+    let site = &shop.site;
     let sale = sale_in(&shop, 10 * DAY_MS, json!({})).await;
-    let (phone, laptop) = (logged_in(site, &ann.email).await, logged_in(site, &ann.email).await);
+    let phone = logged_in(site, &ann.email).await;
+    let laptop = logged_in(site, &ann.email).await;
     let ask = site.ask("PUT", &path(&sale, "/v1/sales", "/reminder")).token(access(&phone));
     let booked = ask.send().await.is(200);
     assert!(booked["session_ends_at"].as_str() > sale["opens_at"].as_str(), "{booked}");
@@ -114,7 +117,8 @@ async fn staff_are_warned_of_reminders_beyond_the_daily_limit_and_see_how_many_w
     options.mail.notices_per_day = 1;
     let site = Site::start_with(options).await;
     let shop = Shop { site, keys: Cell::new(0), read: RefCell::default() };
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     let sale = sale_in(&shop, DAY_MS, json!({})).await;
     for person in [&ann, &bob] {
         person.reminder("PUT", &sale).await.is(200);
@@ -154,7 +158,8 @@ async fn a_reminder_needs_a_buyer_a_published_sale_and_level_5() {
     assert_eq!(ask().token(&shop.site.customer(7)).send().await.is(200)["status"], "no_mailbox");
 
     let old = Shop::at(Level::FOURTH).await;
-    let (bob, sale) = (old.person("bob").await, sale_in(&old, DAY_MS, json!({})).await);
+    let bob = old.person("bob").await;
+    let sale = sale_in(&old, DAY_MS, json!({})).await;
     for method in ["PUT", "GET", "DELETE"] {
         assert_eq!(
             bob.reminder(method, &sale).await.is_problem(409, "feature_unavailable")["level"],

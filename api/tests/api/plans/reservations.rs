@@ -26,7 +26,8 @@ async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
 #[tokio::test]
 async fn an_order_that_a_transfer_made_binding_stays_an_order_when_its_money_is_carried_over() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
     transfer(&shop, &order, json!({ "amount": 1_000 })).await.is(201);
     advance(&shop.site, 5 * DAY).await;
@@ -39,7 +40,8 @@ async fn an_order_that_a_transfer_made_binding_stays_an_order_when_its_money_is_
 async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed() {
     for is_reinstated in [true, false] {
         let shop = bank_shop().await;
-        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let ann = shop.person("ann").await;
+        let lamp = shop.lamp(json!({})).await;
         let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
         let order = if is_reinstated {
             reinstate_with(&shop, &order, 10_000).await
@@ -61,7 +63,8 @@ async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed
 #[tokio::test]
 async fn a_commitment_after_a_part_payment_outlasts_the_reversal_of_that_payment() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
     transfer(&shop, &order, json!({ "amount": 10_000 })).await.is(201);
     ann.act(&order, "/commitments", json!({})).await.is(201);
@@ -76,7 +79,8 @@ async fn a_buyer_who_commits_with_a_part_payment_gets_a_confirmation_and_a_remin
     for is_reinstated in [false, true] {
         let shop = bank_shop().await;
         shop.set_profile(json!({ "delivery_time": "2 to 4 days" })).await;
-        let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+        let ann = shop.person("ann").await;
+        let lamp = shop.lamp(json!({})).await;
         let order = add_address(&ann, &reserve(&ann, &lamp).await.is(201)).await;
         ann.mails().await;
         if is_reinstated {
@@ -94,7 +98,8 @@ async fn a_buyer_who_commits_with_a_part_payment_gets_a_confirmation_and_a_remin
 #[tokio::test]
 async fn a_reinstated_order_whose_money_has_arrived_is_paid_once_it_has_an_address() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = reinstate_with(&shop, &reserve(&ann, &lamp).await.is(201), 18_000).await;
     has(&order, &json!({ "status": "payment_pending" }));
     ann.mail().await.says(&["we have received ₩18,000", "Please add it by"]).lacks(&[BANK]);
@@ -105,7 +110,8 @@ async fn a_reinstated_order_whose_money_has_arrived_is_paid_once_it_has_an_addre
 #[tokio::test]
 async fn a_free_order_waits_for_its_buyer_only_if_it_is_a_reservation() {
     let shop = Shop::start().await;
-    let (ann, bo) = (shop.person("ann").await, shop.person("bo").await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
     let gift = shop.lamp(json!({ "price": won(0) })).await;
     has(&ann.order(&[line_of(&gift, 1)]).await, &json!({ "status": "paid" }));
 
@@ -131,8 +137,10 @@ async fn a_free_order_waits_for_its_buyer_only_if_it_is_a_reservation() {
 #[tokio::test]
 async fn reservations_and_the_delivery_time_need_level_5() {
     let shop = Shop::at(Level::FOURTH).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
-    let (order, sale) = (ann.order(&[line_of(&lamp, 1)]).await, shop.draw(&lamp, 1).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let order = ann.order(&[line_of(&lamp, 1)]).await;
+    let sale = shop.draw(&lamp, 1).await;
     let entry = json!({ "quantity": 1, "address_later": true, "reserve": true });
     for reply in [
         reserve(&ann, &lamp).await,

@@ -5,7 +5,8 @@ use super::*;
 #[tokio::test]
 async fn an_order_is_found_by_number_name_phone_tracking_number_or_reference() {
     let shop = Shop::start().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let mut address = address();
     (address["recipient"], address["phone"]) = ("Anna Müller".into(), "+49 171 2345999".into());
     let order = ann

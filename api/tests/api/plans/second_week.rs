@@ -40,7 +40,8 @@ async fn available(shop: &Shop, sale: &Value) -> Value {
 #[tokio::test]
 async fn a_request_waits_for_a_public_drop_and_then_becomes_its_reminder() {
     let shop = Shop::start().await;
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     let (parent, sizes) = shop.runner().await;
     let asked = json!({ "product_id": parent["id"], "variant_id": sizes[1]["id"] });
     has(&ann.next_drop("PUT", &sizes[1]).await.is(200), &asked);
@@ -74,7 +75,8 @@ async fn a_request_waits_for_a_public_drop_and_then_becomes_its_reminder() {
 #[tokio::test]
 async fn a_drop_that_opens_at_once_brings_one_mail_and_the_one_after_it_none() {
     let shop = Shop::start().await;
-    let (ann, bob) = (shop.person("ann").await, shop.person("bob").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
     let (parent, sizes) = shop.runner().await;
     ann.next_drop("PUT", &sizes[1]).await.is(200);
     drop_of(&shop, &parent, &sizes, 1, json!({})).await;
@@ -144,8 +146,9 @@ async fn a_discarded_draft_also_takes_back_the_units_that_it_got_later() {
 #[tokio::test]
 async fn a_late_transfer_takes_a_unit_only_from_an_open_drop_that_can_spare_it() {
     let shop = Shop::start().await;
-    let (ann, bob, cat) =
-        (shop.person("ann").await, shop.person("bob").await, shop.person("cat").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
+    let cat = shop.person("cat").await;
     let (parent, sizes) = shop.runner().await;
     let first = drop_of(&shop, &parent, &sizes, 1, json!({})).await;
     let late = ann.order(&[line_of(&size(&first, 0), 1)]).await;
@@ -242,8 +245,9 @@ async fn an_exchange_for_a_size_that_only_the_next_drop_has_stays_in_its_own_dro
 async fn an_order_keeps_the_pick_up_that_its_buyer_saw_even_from_before_the_upgrade() {
     let shop = Shop::at(Level::SIXTH).await;
     shop.set_profile(json!({ "pickup_instructions": "Market" })).await;
-    let (ann, bob, cat) =
-        (shop.person("ann").await, shop.person("bob").await, shop.person("cat").await);
+    let ann = shop.person("ann").await;
+    let bob = shop.person("bob").await;
+    let cat = shop.person("cat").await;
     let bread = shop.site.product("Bread", 9).await;
     let old = ann.order(&[line_of(&bread, 1)]).await;
     shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;

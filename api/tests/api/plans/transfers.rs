@@ -27,7 +27,8 @@ pub(super) fn tokyo() -> Value {
 #[tokio::test]
 async fn a_buyer_paying_by_transfer_is_mailed_the_total_one_reminder_and_the_expiry() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann
         .send("POST", "/v1/orders", json!({ "lines": [line_of(&lamp, 1)], "address_later": true }))
         .await
@@ -62,7 +63,8 @@ async fn a_buyer_paying_by_transfer_is_mailed_the_total_one_reminder_and_the_exp
 #[tokio::test]
 async fn the_call_off_mail_promises_to_refund_a_transfer_that_was_already_sent() {
     let shop = bank_shop().await;
-    let (ann, gig) = (shop.person("ann").await, shop.site.sale(5, 1).await);
+    let ann = shop.person("ann").await;
+    let gig = shop.site.sale(5, 1).await;
     ann.order(&[line_of(&gig, 1)]).await;
     ann.mail().await.says(&[BANK]);
     shop.act(SALES, &gig, "/cancellations", json!({ "reason": "No band." })).await.is(201);
@@ -72,7 +74,8 @@ async fn the_call_off_mail_promises_to_refund_a_transfer_that_was_already_sent()
 #[tokio::test]
 async fn a_differing_amount_is_recorded_only_if_staff_accept_it() {
     let shop = bank_shop().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     let settle = async |body: Value| shop.act(ORDERS, &order, "/settlements", body).await;
     settle(json!({ "amount": 15_000 })).await.is_problem(409, "amount_differs");
@@ -117,7 +120,8 @@ async fn the_checklist_warns_if_buyers_have_less_than_a_day_to_pay_by_transfer()
 async fn each_payment_and_refund_has_its_day_and_its_tax_country() {
     let shop = bank_shop().await;
     shop.set_profile(json!({ "time_zone": "Asia/Seoul" })).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let mut body = tokyo();
     body["lines"] = json!([line_of(&lamp, 3)]);
     let order = ann.send("POST", "/v1/orders", body).await.is(201);
@@ -156,7 +160,8 @@ async fn each_payment_and_refund_has_its_day_and_its_tax_country() {
 #[tokio::test]
 async fn transactions_from_before_level_4_are_rebuilt() {
     let shop = Shop::at(Level::THIRD).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 2)]).await;
     for (list, step, body) in [
         (ORDERS, "/settlements", json!({ "late": true })),

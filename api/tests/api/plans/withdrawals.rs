@@ -68,10 +68,13 @@ async fn a_withdrawal_takes_effect_immediately_if_it_needs_no_staff_decision() {
 #[tokio::test]
 async fn a_doubtful_withdrawal_holds_the_order_until_staff_decide() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let custom = shop.lamp(json!({ "returnable": false })).await;
     let one = [line_of(&lamp, 1)];
-    let (old, labeled, gone) = (ann.buy(&one).await, ann.buy(&one).await, ann.buy(&one).await);
+    let old = ann.buy(&one).await;
+    let labeled = ann.buy(&one).await;
+    let gone = ann.buy(&one).await;
     for step in ["/shipments", "/deliveries"] {
         shop.act(ORDERS, &old, step, json!({})).await.is(201);
     }
@@ -114,8 +117,9 @@ async fn a_doubtful_withdrawal_holds_the_order_until_staff_decide() {
 #[tokio::test]
 async fn an_order_keeps_its_withdrawal_option_and_an_invalid_statement_changes_nothing() {
     let shop = Shop::start().await;
-    let (ann, bo, lamp) =
-        (shop.person("ann").await, shop.person("bo").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let lamp = shop.lamp(json!({})).await;
     let asks =
         async || shop.get("/v1/admin/checklist").await.to_string().contains("withdrawal=true");
     let before = ann.buy(&[line_of(&lamp, 1)]).await;
@@ -171,9 +175,10 @@ async fn a_repeated_withdrawal_sends_no_mail_and_distinct_ones_obey_the_daily_ma
         shop.set(json!({ "buyer_mails_per_day": 3 })).await.is(200)["buyer_mails_per_day"],
         3
     );
-    let (ann, custom) = (shop.person("ann").await, shop.lamp(json!({ "returnable": false })).await);
-    let (first, second) =
-        (ann.buy(&[line_of(&custom, 8)]).await, ann.buy(&[line_of(&custom, 1)]).await);
+    let ann = shop.person("ann").await;
+    let custom = shop.lamp(json!({ "returnable": false })).await;
+    let first = ann.buy(&[line_of(&custom, 8)]).await;
+    let second = ann.buy(&[line_of(&custom, 1)]).await;
     ann.mails().await;
     let say = async |units| {
         let body = json!({ "name": "Ann", "lines": [line_of(&custom, units)] });
@@ -194,7 +199,8 @@ async fn a_repeated_withdrawal_sends_no_mail_and_distinct_ones_obey_the_daily_ma
 async fn the_period_ends_at_midnight_in_the_shops_zone_and_never_on_a_weekend() {
     let shop = offering().await;
     shop.set_profile(json!({ "time_zone": "Europe/Berlin" })).await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let local = |at: &Value| {
         at.as_str().unwrap().parse::<jiff::Timestamp>().unwrap().in_tz("Europe/Berlin").unwrap()
     };
@@ -220,9 +226,11 @@ async fn the_period_ends_at_midnight_in_the_shops_zone_and_never_on_a_weekend() 
 #[tokio::test]
 async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_their_own_orders() {
     let shop = offering().await;
-    let (ann, bo, lamp) =
-        (shop.person("ann").await, shop.person("bo").await, shop.lamp(json!({})).await);
-    let (own, foreign) = (ann.buy(&[line_of(&lamp, 1)]).await, bo.buy(&[line_of(&lamp, 1)]).await);
+    let ann = shop.person("ann").await;
+    let bo = shop.person("bo").await;
+    let lamp = shop.lamp(json!({})).await;
+    let own = ann.buy(&[line_of(&lamp, 1)]).await;
+    let foreign = bo.buy(&[line_of(&lamp, 1)]).await;
     let account = format!("/v1/admin/users/{}", ann.id);
     shop.patch_at(&account, &account, json!({ "blocked": true })).await.is(200);
     advance(&shop.site, 120).await;
@@ -268,7 +276,8 @@ async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_th
 #[tokio::test]
 async fn a_buyer_who_withdrew_hears_that_the_parcel_had_left_and_gets_its_number() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     pack(&shop, &order).await;
     assert_eq!(ann.withdraw(&order).await.0, "with_staff");
@@ -281,7 +290,8 @@ async fn a_buyer_who_withdrew_hears_that_the_parcel_had_left_and_gets_its_number
 #[tokio::test]
 async fn a_buyer_who_withdraws_from_part_of_an_unpaid_order_is_told_that_all_of_it_ends() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.order(&[line_of(&lamp, 2)]).await;
     let part = json!({ "name": "Ann", "lines": [line_of(&lamp, 1)] });
     ann.mails().await;
@@ -292,7 +302,8 @@ async fn a_buyer_who_withdraws_from_part_of_an_unpaid_order_is_told_that_all_of_
 #[tokio::test]
 async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_made() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     pack(&shop, &order).await;
     shop.act(ORDERS, &order, "/cancellations", json!({})).await.is(201);
@@ -304,7 +315,8 @@ async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_ma
 #[tokio::test]
 async fn the_acknowledgement_says_that_waiting_statements_do_not_add_up() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 4)]).await;
     pack(&shop, &order).await;
     for units in [1, 2] {
@@ -318,7 +330,8 @@ async fn the_acknowledgement_says_that_waiting_statements_do_not_add_up() {
 #[tokio::test]
 async fn a_shipment_file_names_an_order_whose_buyer_has_asked_to_cancel() {
     let shop = offering().await;
-    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
     pack(&shop, &order).await;
     ann.act(&order, "/cancellation-requests", json!({})).await.is(201);

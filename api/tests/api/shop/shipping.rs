@@ -136,7 +136,8 @@ async fn a_changed_total_voids_the_payment_and_the_last_refund_has_the_fee() {
 #[tokio::test]
 async fn addresses_of_level_1_get_their_country_and_keep_their_version() {
     let shop = Sneakers::start_at(Level::FIRST).await;
-    let (runner, last) = (shop.shoe(5).await, shop.shoe(1).await);
+    let runner = shop.shoe(5).await;
+    let last = shop.shoe(1).await;
     let saved = shop.buyer(ANN, "/v1/me/addresses", address("FR")).await.is(201);
     let held = shop.order(&last, 1, to("DE")).await.is(201);
     let line = path(&last, "/v1/products", "/waitlist-entries");

@@ -42,7 +42,9 @@ impl Sneakers {
 #[tokio::test]
 async fn a_variant_keeps_its_own_pictures_and_otherwise_follows_its_parent() {
     let shop = Sneakers::start().await;
-    let (old, new, own) = (shop.picture(1).await, shop.picture(2).await, shop.picture(3).await);
+    let old = shop.picture(1).await;
+    let new = shop.picture(2).await;
+    let own = shop.picture(3).await;
     let hoodie = shop.site.product_of("Hoodie", 0, &json!({ "images": old })).await;
     let green = shop.colour(&hoodie, "Green", &json!([])).await.is(201);
     let black = shop.colour(&hoodie, "Black", &own).await.is(201);
@@ -77,7 +79,8 @@ async fn a_variant_keeps_its_own_pictures_and_otherwise_follows_its_parent() {
 #[tokio::test]
 async fn a_sale_an_order_and_an_import_keep_the_picture_of_the_variant() {
     let shop = Sneakers::start().await;
-    let (green, own) = (shop.picture(1).await, shop.picture(2).await);
+    let green = shop.picture(1).await;
+    let own = shop.picture(2).await;
     let hoodie = shop.site.product_of("Hoodie", 0, &json!({ "images": green })).await;
     let black = shop.colour(&hoodie, "Black", &own).await.is(201);
     let sale = json!({

@@ -159,7 +159,8 @@ async fn one_limit_holds_over_all_sizes() {
 async fn each_size_has_its_own_line_and_all_share_one_window() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(1, 3).await;
-    let (own, first) = (path(&sale, "/v1/sales", ""), &sale["variants"][0]);
+    let own = path(&sale, "/v1/sales", "");
+    let first = &sale["variants"][0];
     let order = shop.buy(ANN, &sale, &[0, 1, 2]).await.is(201);
     has(&shop.read(&own).await, &json!({ "state": "sold_out", "stock": { "held": 3 } }));
     let events = shop.read("/v1/admin/events?after=0&limit=100").await;
@@ -193,7 +194,8 @@ async fn each_size_has_its_own_line_and_all_share_one_window() {
 async fn staff_see_the_orders_of_all_sizes_under_the_sale() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(2, 2).await;
-    let (id, product) = (sale["id"].as_str().unwrap(), sale["product_id"].as_str().unwrap());
+    let id = sale["id"].as_str().unwrap();
+    let product = sale["product_id"].as_str().unwrap();
     let paid = shop.buy(ANN, &sale, &[0, 1]).await.is(201);
     shop.act("orders", &paid, "/settlements").await;
     let unpaid = shop.buy(BO, &sale, &[2]).await.is(201);
@@ -220,9 +222,11 @@ async fn staff_see_the_orders_of_all_sizes_under_the_sale() {
 async fn a_draft_is_for_staff_and_sale_only_stock_for_nobody() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(2, 1).await;
-    let (parent, first) = (json!({ "id": sale["product_id"] }), &sale["variants"][0]);
+    let parent = json!({ "id": sale["product_id"] });
+    let first = &sale["variants"][0];
     let size = json!({ "id": first["product_id"] });
-    let (ann, wishlist) = (shop.site.customer(ANN), "/v1/me/wishlist");
+    let ann = shop.site.customer(ANN);
+    let wishlist = "/v1/me/wishlist";
     let wish = shop.site.ask("PUT", &path(&size, wishlist, "")).token(&ann);
     wish.json(&json!({ "quantity": 1 })).send().await.is(200);
     shop.edit(&parent, json!({ "draft": true, "sale_only": true })).await.is(200);

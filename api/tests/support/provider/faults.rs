@@ -31,7 +31,8 @@ pub(super) async fn respond<B: Books>(state: Shared<B>, request: Request) -> Opt
     if fault == Some(Fault::DropAfter) {
         return None;
     }
-    let (status, mut text) = (response.0, response.1.to_string());
+    let status = response.0;
+    let mut text = response.1.to_string();
     state.lock().exchanges.push((request, response));
     if fault == Some(Fault::Malformed) {
         text = text.chars().take(text.len() / 3).collect();
@@ -67,7 +68,8 @@ async fn run<B: Books>(state: Shared<B>, request: Request, fault: Option<Fault>)
 impl<B: Books> State<B> {
     /// Takes note of a call, and says what goes wrong with it.
     fn receive(&mut self, request: &Request) -> Option<Fault> {
-        let (operation, payment) = (self.account.books().operation(request), payment_in(request));
+        let operation = self.account.books().operation(request);
+        let payment = payment_in(request);
         let key = request.header("idempotency-key").map(str::to_owned);
         self.seen.push(Seen { operation, payment: payment.clone(), key });
         let names = [Some(payment).filter(|it| !it.is_empty()), Some(String::new())];

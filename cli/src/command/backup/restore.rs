@@ -131,7 +131,8 @@ impl Choices {
         own: &Peer,
         node_id: u64,
     ) -> anyhow::Result<Report> {
-        let (reached, fit) = (restore.reached(), source.fit_of(&restore)?.require_no_misfit()?);
+        let reached = restore.reached();
+        let fit = source.fit_of(&restore)?.require_no_misfit()?;
         let mut warnings = left_out(source, &reached, self.takes_node_id.then_some(node_id));
         let mut revocations = self.revocations(&restore, source, &mut warnings)?;
         let reapplied = restore.read(|rows| revocations.missing_in(rows))?;
@@ -146,7 +147,8 @@ impl Choices {
         let mut after = AfterRestore::new(RestoreSource::Backup, purpose, origin);
         let member = (source.head.cluster_uuid.as_str(), node_id);
         let had_admin = restore.read(has_admin)?;
-        let (mut left, mut lost_admin) = (Revoked::default(), false);
+        let mut left = Revoked::default();
+        let mut lost_admin = false;
         restore.finish(own, |rows| {
             if self.finalizes && rows.level() < Level::KNOWN {
                 return vec![raise_level(rows.level())];
@@ -300,7 +302,8 @@ impl Report {
 
     fn show(&self, dir: &Path, own: &Peer, json: bool) {
         let Self { reached, node_id, fit, reapplied, rotated, warnings, paused } = self;
-        let (revision, time) = (reached.index(), rfc3339::format(reached.now));
+        let revision = reached.index();
+        let time = rfc3339::format(reached.now);
         let certificate = format!("firstcome certs issue --node {node_id}");
         if json {
             let Revoked { erased, blocked, demoted, second_factors, webhooks, retired } = reapplied;

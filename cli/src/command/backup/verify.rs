@@ -22,7 +22,8 @@ pub(super) fn verify(source: &Source, json: bool) -> anyhow::Result<Exit> {
     let temporary = tempfile::tempdir()?;
     let dir = temporary.path().join("data");
     let (reached, fit) = source.restore(&dir, (source.head.next_node_id, NOBODY), |restore| {
-        let (reached, fit) = (restore.reached(), source.fit_of(&restore)?.require_no_misfit()?);
+        let reached = restore.reached();
+        let fit = source.fit_of(&restore)?.require_no_misfit()?;
         let nobody = Peer { name: NOBODY.to_owned(), api: String::new(), peer: String::new() };
         restore.finish(&nobody, |_| Vec::new())?;
         Ok((reached, fit))

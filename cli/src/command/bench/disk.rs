@@ -29,8 +29,8 @@ pub(super) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
     let times = measure(args).map_err(|error| {
         ExitError::new(Exit::Io, format!("cannot write in {}: {error}", args.data_dir.display()))
     })?;
-    let (syncs, [p50, p99, p999]) =
-        (times.len(), [0.5, 0.99, 0.999].map(|it| times.value_at_quantile(it)));
+    let syncs = times.len();
+    let [p50, p99, p999] = [0.5, 0.99, 0.999].map(|it| times.value_at_quantile(it));
     let election_min = Duration::from_micros(p999) * 10;
     let is_fast = election_min <= Options::new("", PathBuf::new()).election_min;
     if json {

@@ -75,7 +75,8 @@ pub(super) async fn run(
             }
             await_names(&client).await?;
         }
-        let (keys, now) = (credentials::derive(&master)?, Millis::new(rfc3339::now_ms()));
+        let keys = credentials::derive(&master)?;
+        let now = Millis::new(rfc3339::now_ms());
         let token = firstcome_api::mint_setup_token(&keys, &installation.cluster_uuid, now);
         let link =
             token.filter(|_| !installation.has_admin).map(|it| format!("{url}/setup?token={it}"));
@@ -187,7 +188,8 @@ async fn install(
         peer_port: answers.peer_port.unwrap_or(PEER_PORT),
         browsers: Some(BrowserPorts { https: url.port, http: Some(80) }),
     };
-    let (text, key) = (settings.text(&own, &[], &paths.data), paths.key_file());
+    let text = settings.text(&own, &[], &paths.data);
+    let key = paths.key_file();
     // The key of an interrupted run, or of the package, may have been copied already.
     let master = if key.exists() { credentials::load(&key)? } else { credentials::generate()? };
     let config = installation::check(&text, &settings)?;
@@ -213,7 +215,8 @@ async fn require_reopenable(
     (url, address): (&ShopUrl, IpAddr),
     peer_port: u16,
 ) -> Result<(), ExitError> {
-    let (dir, key) = (dir.display(), paths.key_file());
+    let dir = dir.display();
+    let key = paths.key_file();
     if !key.exists() {
         let why = format!(
             "{dir} has the data of an uninstalled shop, but its master key is missing: put it back as {}. For a new, \
@@ -300,7 +303,8 @@ async fn await_names(client: &Client) -> anyhow::Result<()> {
         tokio::time::sleep(installation::PAUSE).await;
     };
     for it in &names {
-        let (name, problem) = (&it.name, it.problem.as_ref().or(it.certificate.problem.as_ref()));
+        let name = &it.name;
+        let problem = it.problem.as_ref().or(it.certificate.problem.as_ref());
         match problem {
             Some(problem) if it.primary && is_closed(it) => {
                 let message = format!(

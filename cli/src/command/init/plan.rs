@@ -35,8 +35,8 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn new(dir: PathBuf, answers: Answers) -> anyhow::Result<Self> {
-        let (api_port, peer_port) =
-            (answers.port.unwrap_or(API_PORT), answers.peer_port.unwrap_or(PEER_PORT));
+        let api_port = answers.port.unwrap_or(API_PORT);
+        let peer_port = answers.peer_port.unwrap_or(PEER_PORT);
         // Each node's host, and what it adds to the ports.
         let places: Vec<(&str, u16)> = if answers.hosts.is_empty() {
             (0..answers.nodes.unwrap_or(1)).map(|at| (LOOPBACK, at)).collect()

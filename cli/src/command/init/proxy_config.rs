@@ -55,7 +55,8 @@ fn nginx(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
     file.remove(&["server 127.0.0.1:8082", "server 127.0.0.1:8083"])?
         .replace("server 127.0.0.1:8081", &nodes.join("\n"))?;
     if let Some(url) = plan.proxied_url() {
-        let (host, port) = (&url.host, url.port);
+        let host = &url.host;
+        let port = url.port;
         let ipv6 = plan.may_need_ipv6().then(|| format!("listen [::]:{port} ssl http2;\n"));
         let ipv6 = ipv6.unwrap_or_default();
         let listen = match Proxy::Nginx.certificate(host).filter(|_| url.is_encrypted) {

@@ -10,8 +10,10 @@ pub(super) const FILE: &str = "firstcome@.service";
 
 pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
     let Plan { absolute_dir: dir, program, .. } = plan;
-    let (settings, data) = (quoted(&format!("{dir}/{SETTINGS_FILE}")), format!("{dir}/{DATA_DIR}"));
-    let (dir, program) = (quoted(dir), quoted(program));
+    let settings = quoted(&format!("{dir}/{SETTINGS_FILE}"));
+    let data = format!("{dir}/{DATA_DIR}");
+    let dir = quoted(dir);
+    let program = quoted(program);
     let writable = [Some(&data), plan.backup_dir.as_ref()].into_iter().flatten();
     let mut paths = vec![format!("BindReadOnlyPaths={program} {dir}")];
     paths.extend(writable.map(|path| format!("BindPaths={}", quoted(path))));

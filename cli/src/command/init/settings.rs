@@ -197,7 +197,8 @@ fn payments(builder: &mut Builder, provider: &Provider) -> Result<(), ExitError>
         ("webhook_secret_file", "-webhooks", &provider.webhook_secret_file),
     ] {
         if let Some(source) = source {
-            let (key, file) = (format!("payments.{name}.{setting}"), format!("{name}{suffix}.key"));
+            let key = format!("payments.{name}.{setting}");
+            let file = format!("{name}{suffix}.key");
             builder.set_secret(&key, &file, read_secret(source)?)?;
         }
     }

@@ -47,7 +47,8 @@ pub(super) fn print(plan: &Plan, files: &[String], format: Format) {
 fn steps(plan: &Plan) -> Vec<Step> {
     let mut steps = Vec::new();
     if plan.is_distributed() {
-        let (dir, program) = (word(&format!("{}/", plan.absolute_dir)), &plan.program);
+        let dir = word(&format!("{}/", plan.absolute_dir));
+        let program = &plan.program;
         let copy = |host: &String| {
             let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
             format!(
@@ -89,7 +90,8 @@ fn program(plan: &Plan) -> String {
 /// Returns the instruction that tells the operator how to log in to the new cluster.
 fn login(plan: &Plan) -> Step {
     let urls: Vec<_> = plan.nodes.iter().map(|node| plan.url_of(node)).collect();
-    let (urls, authority) = (word(&urls.join(",")), file(plan, "certs/ca.pem"));
+    let urls = word(&urls.join(","));
+    let authority = file(plan, "certs/ca.pem");
     let text = "Log in as the admin. Later commands remember the nodes and their authority:";
     step(text, vec![format!("{} login --url {urls} --ca {authority}", program(plan))])
 }
@@ -104,7 +106,8 @@ fn trial(plan: &Plan) -> Step {
 }
 
 fn start(plan: &Plan) -> Vec<String> {
-    let (program, config) = (program(plan), file(plan, SETTINGS_FILE));
+    let program = program(plan);
+    let config = file(plan, SETTINGS_FILE);
     if plan.nodes.len() > 1 && !plan.is_distributed() {
         return vec![format!("{program} cluster start --config {config}")];
     }
@@ -131,7 +134,8 @@ fn as_service(plan: &Plan) -> Step {
 }
 
 fn proxy(plan: &Plan) -> Option<Step> {
-    let (url, proxy) = (plan.proxied_url()?, plan.proxy);
+    let url = plan.proxied_url()?;
+    let proxy = plan.proxy;
     let install = |name, to| format!("sudo install -b -m 644 {} {to}", file(plan, name));
     let mut commands = Vec::new();
     commands.extend(plan.is_distributed().then(|| install("certs/ca.pem", AUTHORITY)));

@@ -356,7 +356,8 @@ impl Verb {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let own_order = args.verb.own_order();
-    let (is_own, key) = (own_order.is_some(), args.verb.key_of_staff());
+    let is_own = own_order.is_some();
+    let key = args.verb.key_of_staff();
     let client = match own_order {
         Some(order) => args.remote.client_of_buyer(op::get_any_order(order.as_str())).await?,
         None if matches!(args.verb, Verb::WithdrawWithCode(_)) => {

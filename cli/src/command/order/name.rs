@@ -44,7 +44,8 @@ impl OrderName {
         let Ok(number) = self.0.parse::<OrderNumber>() else {
             return Ok(self.0.clone());
         };
-        let (wanted, mut cursor) = (number.to_string(), None::<String>);
+        let wanted = number.to_string();
+        let mut cursor = None::<String>;
         loop {
             let orders = client.get(op::list_orders().page(100, cursor.as_deref())).await?;
             if let Some(order) = orders.data.iter().find(|order| order.name() == wanted) {

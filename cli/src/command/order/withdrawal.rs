@@ -83,7 +83,8 @@ impl WithCode {
             )
             .await;
         };
-        let (order, lines) = (statement.id.as_str().to_owned(), statement.lines());
+        let order = statement.id.as_str().to_owned();
+        let lines = statement.lines();
         let body = WithdrawalWithCode { email, code, order, name: statement.name, lines };
         show(client, op::withdraw_with_code(&body), format, object).await
     }

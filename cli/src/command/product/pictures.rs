@@ -33,7 +33,8 @@ impl Pictures {
             let message = "give one --alt for each --image, or none; --alt '' is no text";
             return Err(ExitError::new(Exit::Usage, message).into());
         }
-        let (mut alts, mut pictures) = (self.alts.into_iter(), Vec::new());
+        let mut alts = self.alts.into_iter();
+        let mut pictures = Vec::new();
         for file in &self.images {
             let named = file.to_str().and_then(|it| parse::id(it).ok());
             let named = named.filter(|it| it.parse::<firstcome_domain::ImageId>().is_ok());

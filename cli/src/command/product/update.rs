@@ -113,7 +113,9 @@ impl Args {
         for sale in
             product.sales.iter().flatten().filter(|sale| is_repriced && sale.keeps_its_price())
         {
-            let (id, title, price) = (&sale.id, &sale.title, sale.price.cell());
+            let id = &sale.id;
+            let title = &sale.title;
+            let price = sale.price.cell();
             output::remark(
                 format,
                 &format!("the sale {id} ({title}) keeps its own price, {price}"),

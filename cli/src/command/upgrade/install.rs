@@ -223,7 +223,8 @@ impl<'a> Host<'a> {
     /// after `READY_TIME`. If the node exits, the inner error holds the end of its log. `level` is
     /// raised to the cluster's feature level, which is read only while the node is ready.
     async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
-        let (since, mut ready_since) = (Instant::now(), None);
+        let since = Instant::now();
+        let mut ready_since = None;
         loop {
             if let Some(log) = unit::failure(self.name) {
                 return Ok(Err(log));

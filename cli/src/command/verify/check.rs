@@ -112,7 +112,8 @@ pub(super) fn check(
 }
 
 fn whole_list(draw: &Document, root: &Hash, list: &[Hash]) -> Finding {
-    let (found, entries) = (list.len(), draw.entries);
+    let found = list.len();
+    let entries = draw.entries;
     if found != entries as usize {
         return Err(format!("The list has {found} entries, but the draw says {entries}."));
     }

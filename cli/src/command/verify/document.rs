@@ -67,7 +67,8 @@ impl Document {
             (None, None, Some(hash)) => Announced::Local { commitment: bytes("commitment", hash)? },
             _ => return Err("it must have either beacon and round, or a commitment".to_owned()),
         };
-        let (is_frozen, is_drawn) = (state != DrawState::Collecting, state == DrawState::Drawn);
+        let is_frozen = state != DrawState::Collecting;
+        let is_drawn = state == DrawState::Drawn;
         let root = field("root", body.root.as_deref(), is_frozen)?;
         let signature = field("signature", body.signature.as_deref(), is_frozen)?;
         let has_round = is_drawn && body.beacon.is_some();

@@ -14,7 +14,8 @@ pub(super) fn moved_on(earlier: &Outcome, now: &Reported, draw: &Document) -> Fi
         return Err(format!("The earlier outcome does not fit this draw. {wrong}"));
     }
     let now = now.as_ref().map_err(|why| format!("The earlier outcome is gone. {why}"))?;
-    let (old, new) = (&earlier.body, &now.body);
+    let old = &earlier.body;
+    let new = &now.body;
     let begins = |name: &str| {
         let list = |it: &Outcome| it.json[name].as_array().cloned().unwrap_or_default();
         list(now).starts_with(&list(earlier))

@@ -98,7 +98,8 @@ pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported>
     let text = text::read_file(&list, bytes_max).with_context(|| cannot_read(&list))?;
     let place = |line: &str| {
         let mut cells = line.split([',', ';', '\t']).map(|it| it.trim().trim_matches('"'));
-        let (place, quantity) = (cells.next()?.parse().ok()?, cells.next()?.parse().ok()?);
+        let place = cells.next()?.parse().ok()?;
+        let quantity = cells.next()?.parse().ok()?;
         Some(PlaceBody {
             place,
             quantity,
@@ -121,7 +122,8 @@ pub(super) fn is_incomplete(document: &Path) -> bool {
 /// decoded in memory first.
 pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>> {
     let read = || -> io::Result<Vec<Hash>> {
-        let (mut input, mut reader) = (BufReader::new(File::open(file)?), Reader::new(leaves_max));
+        let mut input = BufReader::new(File::open(file)?);
+        let mut reader = Reader::new(leaves_max);
         let is_plain = input.fill_buf()?.iter().take(4).all(|byte| matches!(byte, 1..0x80));
         if is_plain {
             while let part @ [_, ..] = input.fill_buf()? {

@@ -70,7 +70,8 @@ impl Outcome {
     }
 
     fn listed(&self, draw: &Document) -> Finding {
-        let (places, reached) = (self.places.iter(), self.body.reached);
+        let places = self.places.iter();
+        let reached = self.body.reached;
         if reached > draw.entries || !places.clone().map(|it| it.place).eq(0..reached) {
             return Err(format!("The places are not the first {reached} of the list."));
         }
@@ -85,7 +86,8 @@ impl Outcome {
     }
 
     fn summed(&self) -> Finding {
-        let (units, places) = (self.body.units, &self.places);
+        let units = self.body.units;
+        let places = &self.places;
         let counted = |word: &&str| {
             let count = places.iter().filter(|it| it.fate.as_str() == *word).count();
             (self.json["fates"][*word] == count).then_some(count)

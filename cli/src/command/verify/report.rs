@@ -92,7 +92,8 @@ fn interventions(reports: &[Report]) -> Option<u64> {
 }
 
 pub(super) fn print(reports: &[Report], format: Format) {
-    let (verdict, interventions) = (Verdict::of(reports), interventions(reports));
+    let verdict = Verdict::of(reports);
+    let interventions = interventions(reports);
     if format.is_json() {
         output::json(&json!({"object": "draw_verification", "result": verdict,
             "interventions": interventions, "draws": reports}));

@@ -71,7 +71,8 @@ impl Source {
     /// Loads the leaf hashes of each draw. The list is empty for a draw whose entries are not
     /// frozen yet.
     pub(super) async fn lists(&self, documents: &[Document]) -> anyhow::Result<Vec<Vec<Hash>>> {
-        let (mut lists, mut room) = (Vec::new(), LEAVES_MAX);
+        let mut lists = Vec::new();
+        let mut room = LEAVES_MAX;
         for (at, document) in documents.iter().enumerate() {
             let leaves = match self {
                 _ if document.root.is_none() => Vec::new(),
@@ -201,7 +202,8 @@ async fn fetch_outcome(client: &Client, draw: &Document) -> anyhow::Result<Repor
             ));
         }
         let body: OutcomeBody = response.parse_success()?.ok_or_else(|| response.refusal())?;
-        let (mut places, mut cursor) = (Vec::new(), None);
+        let mut places = Vec::new();
+        let mut cursor = None;
         loop {
             let request = op::list_draw_places(&sale).query("revision", body.revision);
             let page = client.get(request.filter("cursor", cursor)).await?;

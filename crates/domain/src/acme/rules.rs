@@ -29,7 +29,8 @@ impl Rule for AcmeReport {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let (now, mut row) = (draft.now(), stored(draft));
+        let now = draft.now();
+        let mut row = stored(draft);
         match self {
             Self::Registered(account) => {
                 field::text("/directory", &account.directory, TEXT_CHARS_MAX)?;

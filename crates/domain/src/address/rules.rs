@@ -102,7 +102,8 @@ fn update(
         }
     }
     let is_default = address.is_default || command.make_default;
-    let (body, country) = (command.body.clone(), command.country);
+    let body = command.body.clone();
+    let country = command.country;
     Ok(Done::Address(draft.put(Address { body, country, is_default, ..(*address).clone() })))
 }
 

@@ -35,7 +35,8 @@ impl Rule for AlarmReport {
                 row.all.retain(|it| !it.is_about(text));
                 row.all.drain(..row.all.len().saturating_add(1).saturating_sub(ENTRIES_MAX));
                 row.last_number = row.last_number.saturating_add(1);
-                let (number, mailed_at) = (row.last_number, draft.now());
+                let number = row.last_number;
+                let mailed_at = draft.now();
                 row.all.push(MailedAlarm {
                     number,
                     text: text.clone(),

@@ -32,7 +32,8 @@ impl Rule for FeatureLevelRaise {
         let next = draft.level().0.saturating_add(1);
         field::require(self.to == next, "/to", "out_of_range")?;
         field::text("/release", &self.release, RELEASE_CHARS_MAX)?;
-        let (level, release) = (self.to, self.release.clone());
+        let level = self.to;
+        let release = self.release.clone();
         draft.put(FeatureLevel { level, release, row: RowStamp::default() });
         // Only a new cluster raises its own level. This cannot diverge between releases: one that
         // lacks this step stops at the new level anyway.

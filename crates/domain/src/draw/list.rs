@@ -33,7 +33,8 @@ pub(crate) fn add(
     entry: WaitlistEntryId,
     salt: [u8; 32],
 ) -> Entrant {
-    let (index, leaf) = (draw.entries, tree::leaf(entry, &salt));
+    let index = draw.entries;
+    let leaf = tree::leaf(entry, &salt);
     let subtrees = tree_of(draft.base(), draw.sale).completed_by(index, &leaf).expect(NO_GAPS);
     draft.put(DrawLeaf { sale: draw.sale, index, leaf, entry, subtrees });
     draft.put(Draw { entries: index.saturating_add(1), ..draw.clone() });

@@ -51,7 +51,9 @@ pub trait Tree {
     /// Returns the inclusion proof of leaf `index` among the first `entries` leaves: the sibling
     /// hashes from the leaf up. Returns `None` if a subtree is missing.
     fn path(&self, index: u32, entries: u32) -> Option<Vec<Hash>> {
-        let (mut start, mut end, mut path) = (0, entries, Vec::new());
+        let mut start = 0;
+        let mut end = entries;
+        let mut path = Vec::new();
         while let Some(middle) = split(start, end) {
             if index < middle {
                 path.push(self.range(middle, end)?);

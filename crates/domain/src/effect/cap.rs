@@ -34,7 +34,8 @@ pub(crate) fn admit(draft: &mut Draft<'_>, user: UserId, cap: Cap) -> bool {
     }
     let limit = draft.get::<SettingsExtra>(()).unwrap_or_default().buyer_mails_max();
     let limit = limit.saturating_add(if cap == Cap::Lenient { WITHDRAWALS_BEYOND } else { 0 });
-    let (row, now) = (draft.get::<BuyerMails>(user), draft.now());
+    let row = draft.get::<BuyerMails>(user);
+    let now = draft.now();
     let earlier = row.iter().flat_map(|it| &it.counted_until).copied();
     let mut counted_until: Vec<_> = earlier.filter(|until| now < *until).collect();
     let has_room = u32::try_from(counted_until.len()).is_ok_and(|count| count < limit);

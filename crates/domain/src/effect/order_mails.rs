@@ -67,7 +67,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
 
 /// Returns an order together with the orders that it reinstates and that have reinstated it.
 fn chain_of(draft: &mut Draft<'_>, order: OrderId) -> BTreeSet<OrderId> {
-    let (mut chain, mut unread) = (BTreeSet::from([order]), vec![order]);
+    let mut chain = BTreeSet::from([order]);
+    let mut unread = vec![order];
     while let Some(id) = unread.pop() {
         let links = draft.get::<Order>(id).map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
         for linked in links.into_iter().flatten().flatten() {

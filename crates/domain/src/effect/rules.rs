@@ -165,7 +165,8 @@ pub(crate) fn call(draft: &mut Draft<'_>, call: PaymentCall, wait_ms: i64) {
 
 /// Makes a payment's pending lookup due at once, because the provider may have an update.
 pub(crate) fn expedite_lookup(draft: &mut Draft<'_>, payment: PaymentId) {
-    let (id, now) = (EffectId::new(payment.get()), draft.now());
+    let id = EffectId::new(payment.get());
+    let now = draft.now();
     let waits = |effect: &Effect| {
         now < effect.next_at && matches!(effect.work, Work::Payment(it) if it.call == Call::Lookup)
     };

@@ -29,7 +29,8 @@ pub(crate) fn any_unsent(view: &dyn RowSource) -> bool {
 /// Makes the code whose mail was sent at `at` expire ten minutes after that, unless it expires
 /// sooner anyway. The code no longer counts as unsent. Does nothing if the mail has no code.
 pub(crate) fn sent(draft: &mut Draft<'_>, mail: EffectId, at: Millis) {
-    let (first, last) = ((mail_index_key(mail), KEY_MIN), (mail_index_key(mail), KEY_MAX));
+    let first = (mail_index_key(mail), KEY_MIN);
+    let last = (mail_index_key(mail), KEY_MAX);
     for (_, key) in draft.base().scan::<IssuedCodesByMail>(first, last, usize::MAX) {
         let Some(mut row) = draft.get::<IssuedCodes>(key).map(Arc::unwrap_or_clone) else {
             continue;
@@ -45,7 +46,8 @@ pub(crate) fn sent(draft: &mut Draft<'_>, mail: EffectId, at: Millis) {
 /// unsent mail.
 pub(super) fn change(draft: &mut Draft<'_>, key: EmailCodeKey, change: impl Fn(&mut IssuedCode)) {
     let Some(before) = draft.get::<IssuedCodes>(key) else { return };
-    let (mut row, now) = ((*before).clone(), draft.now());
+    let mut row = (*before).clone();
+    let now = draft.now();
     for code in row.codes.iter_mut().filter(|code| code.is_live(now)) {
         change(code);
         if !code.is_live(now)

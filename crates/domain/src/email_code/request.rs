@@ -181,7 +181,9 @@ impl Request<'_> {
     /// its owner may get a notice instead. `is_counted` says whether the request counted towards
     /// the mailbox's limit, in which case its time is recorded even if an earlier code is unsent.
     fn issue(&self, draft: &mut Draft<'_>, is_counted: bool) {
-        let (command, now, before) = (self.command, draft.now(), self.issued(draft));
+        let command = self.command;
+        let now = draft.now();
+        let before = self.issued(draft);
         if let Some(row) = before.as_ref().filter(|row| life::has_unsent(&draft.after(), row, now))
         {
             if is_counted {
@@ -215,7 +217,8 @@ impl Request<'_> {
     /// expires at once, and the address's owner may get a notice instead. Used below feature
     /// level 4.
     fn replace(&self, draft: &mut Draft<'_>, sends: Sends) {
-        let (command, now) = (self.command, draft.now());
+        let command = self.command;
+        let now = draft.now();
         // A code that is not sent expires at once, but the request still counts.
         let expires_at = if self.is_sent() { now.plus(CODE_LIFE_MS) } else { now };
         let proof = self.before.as_ref().and_then(|row| row.proof);

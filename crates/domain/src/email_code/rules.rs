@@ -74,7 +74,8 @@ fn confirm(draft: &mut Draft<'_>, command: &EmailCodeConfirm) -> Result<Done, Re
 /// Deletes the codes, the proof of verification and the request counters stored for this purpose
 /// and e-mail address, and cancels the unsent mails of its issued codes.
 pub(crate) fn revoke(draft: &mut Draft<'_>, sent_for: (CodePurpose, EmailIndex)) {
-    let (key, now) = (EmailCode::key_of(sent_for), draft.now());
+    let key = EmailCode::key_of(sent_for);
+    let now = draft.now();
     if draft.get::<EmailCode>(key).is_some() {
         draft.delete::<EmailCode>(key);
     }

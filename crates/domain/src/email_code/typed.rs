@@ -70,8 +70,8 @@ impl TypedCode {
         if self.holds(draft) {
             return Ok(());
         }
-        let (now, tried) =
-            (draft.now(), |attempts: u32| attempts.saturating_add(seeded::one_try()));
+        let now = draft.now();
+        let tried = |attempts: u32| attempts.saturating_add(seeded::one_try());
         if let Some(old) = draft.get::<EmailCode>(self.counted).filter(|row| row.is_live(now)) {
             draft.put(EmailCode { attempts: tried(old.attempts), ..(*old).clone() });
         }

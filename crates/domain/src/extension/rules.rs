@@ -96,7 +96,8 @@ fn extend_order(
 /// Extends the payment deadlines of a sale's unpaid orders, unless they are already later. A first
 /// batch of orders is updated now, and the rest later. Refuses if `more` is out of range.
 fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Result<Done, Refusal> {
-    let (now, latest) = (draft.now(), draft.now().plus(longest_ms(draft)));
+    let now = draft.now();
+    let latest = draft.now().plus(longest_ms(draft));
     let fits = match more {
         ExtensionLength::Until(end) => now < end && end <= latest,
         ExtensionLength::Add(ms) => (1..=longest_ms(draft)).contains(&ms),
@@ -123,7 +124,8 @@ pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
     let length_ms = draft.now().get().saturating_sub(since.get());
     if length_ms > settings.outage_grace_min_ms && lazy::has_holds(draft.base()) {
         let more = ExtensionLength::Add(length_ms.min(settings.outage_grace_max_ms));
-        let (stamp, latest) = (draft.stamp(), Millis::MAX);
+        let stamp = draft.stamp();
+        let latest = Millis::MAX;
         draft.put(Extension { stamp, sale: None, since, more, latest });
     }
 }
@@ -132,7 +134,8 @@ pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
 pub(crate) fn end_closure(draft: &mut Draft<'_>, since: Millis) {
     let length_ms = draft.now().get().saturating_sub(since.get());
     if length_ms > 0 && lazy::has_holds(draft.base()) {
-        let (stamp, more) = (draft.stamp(), ExtensionLength::Add(length_ms));
+        let stamp = draft.stamp();
+        let more = ExtensionLength::Add(length_ms);
         draft.put(Extension { stamp, sale: None, since, more, latest: Millis::MAX });
     }
 }

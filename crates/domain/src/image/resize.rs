@@ -24,7 +24,8 @@ impl Rule for ImageResize {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let (image, now) = (self.id, draft.now());
+        let image = self.id;
+        let now = draft.now();
         let picture = draft.get::<Image>(image).ok_or(Refusal::NotFound(Kind::Image))?;
         let row = draft.get::<ImageSizes>(image);
         let begun = row.as_deref().filter(|it| it.retry_at.is_some());

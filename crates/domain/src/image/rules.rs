@@ -179,7 +179,8 @@ fn is_shown(view: &dyn RowSource, id: ImageId) -> bool {
 }
 
 fn shown_by(view: &dyn RowSource, id: ImageId) -> Option<ProductId> {
-    let (first, last) = ((id, ProductId::new(0)), (id, ProductId::new(u128::MAX)));
+    let first = (id, ProductId::new(0));
+    let last = (id, ProductId::new(u128::MAX));
     view.scan::<ProductsByImage>(first, last, 1).pop().map(|(_, product)| product)
 }
 

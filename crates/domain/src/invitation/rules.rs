@@ -26,7 +26,8 @@ impl Rule for InvitationCreate {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let (now, mut row) = (draft.now(), stored(draft));
+        let now = draft.now();
+        let mut row = stored(draft);
         // A repeated request neither extends an invitation nor frees a used one.
         if row.find(&self.key, now).is_none() {
             row.all.retain(|it| now < it.expires_at);

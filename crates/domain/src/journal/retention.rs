@@ -11,7 +11,8 @@ use crate::view::{RowSource, View as _};
 /// Returns whether any journal row is due to have its expired idempotency receipt or events
 /// removed.
 pub fn is_due(view: &dyn RowSource, now: Millis) -> bool {
-    let (marks, settings) = (view.retention(), view.settings());
+    let marks = view.retention();
+    let settings = view.settings();
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
     has_next(view, marks.receipts, |row| cutoffs.receipt(row))
         || has_next(view, marks.events, |row| cutoffs.events(row))

@@ -43,7 +43,8 @@ pub fn format_price(amount: i64, code: &str) -> String {
         return format!("{amount} minor units of {code}");
     };
     let unit = 10_u64.pow(u32::from(exponent));
-    let (sign, amount) = (if amount < 0 { "-" } else { "" }, amount.unsigned_abs());
+    let sign = if amount < 0 { "-" } else { "" };
+    let amount = amount.unsigned_abs();
     let whole = amount.checked_div(unit).unwrap_or(amount);
     let decimals = amount.checked_rem(unit).unwrap_or(0);
     match usize::from(exponent) {

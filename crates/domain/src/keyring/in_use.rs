@@ -32,7 +32,8 @@ pub fn versions_in_use(rows: &dyn RowSource) -> Vec<MasterVersion> {
 
 /// Returns the master key versions that queued mails are sealed with.
 fn of_letters(rows: &dyn RowSource) -> BTreeSet<u32> {
-    let (mut versions, mut from) = (BTreeSet::new(), Some(0));
+    let mut versions = BTreeSet::new();
+    let mut from = Some(0);
     while let Some(first) = from {
         let effects = rows.rows::<Effect>(EffectId::new(first), STEP_ROWS);
         from = effects.last().and_then(|effect| effect.id.get().checked_add(1));

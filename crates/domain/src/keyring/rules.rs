@@ -195,7 +195,8 @@ impl Rule for ClusterKeysStep {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let (mut keyring, now) = (existing(draft)?, draft.now());
+        let mut keyring = existing(draft)?;
+        let now = draft.now();
         let session_ms = draft.settings().refresh_absolute_ms;
         if !keyring.is_due(now) {
             return Ok(Done::Accepted);

@@ -92,7 +92,9 @@ const fn is_for_unpaid(content: &Content) -> bool {
 /// Compares what buyers are offered before and after this decision, and returns the notices to
 /// send, each with the pool whose customers it affects.
 fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
-    let (base, after, mut found) = (draft.base(), draft.after(), Vec::new());
+    let base = draft.base();
+    let after = draft.after();
+    let mut found = Vec::new();
     let mut pools = BTreeSet::new();
     for (before, now) in changed::<Sale>(draft).filter(|(before, now)| before.row != now.row) {
         pools.insert(PoolId::Sale(now.id));

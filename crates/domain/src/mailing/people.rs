@@ -45,7 +45,8 @@ pub fn orders(
     until: Revision,
     limit: usize,
 ) -> Vec<Position> {
-    let (first, last) = ((pool, ticket, OrderId::new(id)), (pool, until, OrderId::new(u128::MAX)));
+    let first = (pool, ticket, OrderId::new(id));
+    let last = (pool, until, OrderId::new(u128::MAX));
     let mut keys = view.scan::<OrdersByPool>(first, last, limit);
     keys.extend(view.scan::<ExchangedOrdersByPool>(first, last, limit));
     keys.sort_unstable();

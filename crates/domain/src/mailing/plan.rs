@@ -46,9 +46,12 @@ pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
 /// Returns what this decision has changed in the plan of a sale. Returns `None` once the sale has opened, or
 /// if it was closed before.
 fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
-    let (base, after) = (draft.base(), draft.after());
-    let (was, is) = (base.get::<Sale>(id)?, after.get::<Sale>(id)?);
-    let (old, new) = (base.get::<Product>(is.product)?, after.get::<Product>(is.product)?);
+    let base = draft.base();
+    let after = draft.after();
+    let was = base.get::<Sale>(id)?;
+    let is = after.get::<Sale>(id)?;
+    let old = base.get::<Product>(is.product)?;
+    let new = after.get::<Product>(is.product)?;
     if is.opened || was.closed {
         return None;
     }
@@ -75,7 +78,8 @@ pub(super) fn notice(
     mut details: BTreeSet<Detail>,
     has_backlog: bool,
 ) -> Mailing {
-    let (target, mut earlier) = (PoolId::Sale(sale), Vec::new());
+    let target = PoolId::Sale(sale);
+    let mut earlier = Vec::new();
     if let Some(last) = draft.get::<Mailing>(Content::plan_id(sale))
         && let Content::Plan { details: unsent, earlier: before } = &last.content
     {
@@ -101,7 +105,8 @@ pub(super) fn holders(
     limit: usize,
 ) -> Vec<Position> {
     let PoolId::Sale(sale) = pool else { return Vec::new() };
-    let (first, last) = ((sale, booked, UserId::new(user)), (sale, until, UserId::new(u128::MAX)));
+    let first = (sale, booked, UserId::new(user));
+    let last = (sale, until, UserId::new(u128::MAX));
     let keys = view.scan::<RemindersBySale>(first, last, limit);
     keys.into_iter().map(|(_, booked, user)| (booked, user.get())).collect()
 }
@@ -113,7 +118,8 @@ pub(super) fn about(view: &dyn RowSource, mailing: &Mailing, position: Position)
     else {
         return None;
     };
-    let (booked, user) = (position.0, UserId::new(position.1));
+    let booked = position.0;
+    let user = UserId::new(position.1);
     let booking = Booking::of(view, &*view.get::<SaleReminder>((id, user))?, None)?;
     let is_reminded_now = details.iter().all(|it| *it == Detail::Opening)
         && booking.opens_at <= mailing.since.now.plus(LEAD_MS)

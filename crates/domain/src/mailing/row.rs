@@ -252,7 +252,8 @@ impl Mailing {
     pub(super) const START: Position = (Revision::new(0), 0);
 
     pub(super) fn new(target: PoolId, content: Content, pools: Vec<PoolId>, since: Stamp) -> Self {
-        let (id, stage) = (content.notice_id(target), content.stage_after(None));
+        let id = content.notice_id(target);
+        let stage = content.stage_after(None);
         Self { id, target, content, pools, since, stage, pool: 0, next: Self::START, queued: 0 }
     }
 

@@ -82,8 +82,8 @@ impl Rule for MessageStop {
         for id in waiting {
             draft.delete::<Effect>(id);
         }
-        let (content, stage) =
-            (Content::Stopped { to, subject, text }, mailing.stage.max(Stage::Forget));
+        let content = Content::Stopped { to, subject, text };
+        let stage = mailing.stage.max(Stage::Forget);
         Ok(Done::Message(draft.put(Mailing {
             content,
             stage,
@@ -170,8 +170,8 @@ pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
 
 /// Starts the mailing that cancels a sale's orders and tells its customers why.
 pub(crate) fn call_off(draft: &mut Draft<'_>, sale: &Sale, reason: &str) {
-    let (content, pools) =
-        (Content::CalledOff(reason.into()), sale.sales_with_stock().map(PoolId::Sale));
+    let content = Content::CalledOff(reason.into());
+    let pools = sale.sales_with_stock().map(PoolId::Sale);
     let mailing = Mailing::new(PoolId::Sale(sale.id), content, pools.collect(), draft.stamp());
     walk::start(draft, mailing);
 }

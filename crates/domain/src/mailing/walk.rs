@@ -125,7 +125,8 @@ impl Walk {
     /// them or, in the `Orders` stage, cancels, refunds or updates the order. Returns `false` if
     /// the item must be visited again: the step's budget is used up, or the mailing waits for its buyer.
     fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, position: Position) -> bool {
-        let (mailing, (_, id)) = (&self.mailing, position);
+        let mailing = &self.mailing;
+        let (_, id) = position;
         if matches!(mailing.content, Content::Plan { .. }) {
             let about = plan::about(draft.base(), mailing, position);
             return about.is_none_or(|about| self.tell(draft, UserId::new(id), pool, about));
@@ -165,7 +166,8 @@ impl Walk {
     /// Queues a user's mail, unless it is already queued or they have no e-mail address. Returns
     /// `false` if the step's budget is used up.
     fn tell(&mut self, draft: &mut Draft<'_>, user: UserId, pool: PoolId, about: About) -> bool {
-        let (mailing, since) = (self.mailing.id, self.mailing.since.revision);
+        let mailing = self.mailing.id;
+        let since = self.mailing.since.revision;
         let content = &self.mailing.content;
         let is_confirmation = matches!(content, Content::Entered | Content::Joined);
         // These cover a single waitlist, draw or list of reminders, on which nobody is twice.

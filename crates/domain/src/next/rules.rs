@@ -32,7 +32,8 @@ impl Rule for OrderAnnotate {
         let order = draft.get::<Order>(self.order).ok_or(Refusal::NotFound(Kind::Order))?;
         let mut order = (*order).clone();
         order.extra.noted_at = Some(draft.now());
-        let (id, text) = (order.id, self.text.clone());
+        let id = order.id;
+        let text = self.text.clone();
         draft.put(OrderNote { order: id, author, text, row: RowStamp::default() });
         Ok(Done::Order(draft.put(order)))
     }

@@ -212,7 +212,8 @@ fn staff_samples(
     action: OrderAction,
     stamp: Stamp,
 ) -> Vec<Action> {
-    let (id, is_paid) = (order.id, order.status == Status::Paid);
+    let id = order.id;
+    let is_paid = order.status == Status::Paid;
     let units = || order.lines.iter().map(|it| RequestedLine { target: it.pool, quantity: 1 });
     let parts = || units().map(|unit| vec![unit]).chain([Vec::new()]);
     let reason = || BuyerText::from("sample");
@@ -238,7 +239,8 @@ fn staff_samples(
         OrderAction::ReverseTransfer => reversals(order, stamp),
         OrderAction::Waive => vec![Action::TransferWaive(TransferWaive { order: id })],
         OrderAction::Extend => {
-            let (target, more) = (ExtensionTarget::Order(id), ExtensionLength::Add(1_000));
+            let target = ExtensionTarget::Order(id);
+            let more = ExtensionLength::Add(1_000);
             vec![Action::OrderExtend(OrderExtend { target, more })]
         }
         OrderAction::Exchange => exchanges(view, order),
@@ -337,7 +339,9 @@ fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = Or
 
 /// Returns a transfer of one minor unit, and for feature level 4 a late payment.
 fn transfers(order: &Order) -> Vec<Action> {
-    let (id, reference, received_at) = (order.id, None, None);
+    let id = order.id;
+    let reference = None;
+    let received_at = None;
     let add = TransferAdd {
         order: id,
         amount: 1,
@@ -380,7 +384,8 @@ fn exchanges(view: &dyn RowSource, order: &Order) -> Vec<Action> {
     for line in order.lines.iter().filter(|_| order.is_unshipped()) {
         let parent = line.extra.parent_product.and_then(|id| view.get::<Product>(id));
         for variant in parent.iter().flat_map(|it| &it.extra.variants) {
-            let (from, to) = (line.pool, PoolId::Product(*variant));
+            let from = line.pool;
+            let to = PoolId::Product(*variant);
             let exchange = |extra| OrderExchange { id: order.id, from, to, quantity: 1, extra };
             all.extend(supplies().map(exchange).map(Action::OrderExchange));
         }

@@ -57,7 +57,8 @@ impl Rule for OrderAddressSet {
         if order.address.as_ref() == Some(&new.sealed) {
             return Ok(done(order));
         }
-        let (lacked_address, total) = (order.lacks_address(), order.total);
+        let lacked_address = order.lacks_address();
+        let total = order.total;
         // Within a country the fee stays, even if the shop has changed its rules since.
         let stays_in_country = self.previous.as_ref().is_some_and(|(sealed, country)| {
             order.address.as_ref() == Some(sealed) && new.country == Some(*country)
@@ -140,7 +141,8 @@ fn follow_fee(
     new: &Destination,
     is_own: bool,
 ) -> Result<(), Refusal> {
-    let (subtotal, currency) = (order.subtotal(), order.currency);
+    let subtotal = order.subtotal();
+    let currency = order.currency;
     let fee = new.fee(draft, Money { amount: subtotal, currency })?;
     let total = fee.added_to(subtotal)?;
     if order.status == Status::PaymentPending && draft.has(Feature::ExactTax) {

@@ -163,7 +163,8 @@ pub(super) fn prepare(
             LineExtra::default()
         },
     });
-    let (id, mut lines): (_, Vec<_>) = (command.id, lines.collect());
+    let id = command.id;
+    let mut lines: Vec<_> = lines.collect();
     let rate = address.as_ref().and_then(|address| address.tax(draft));
     for line in &mut lines {
         line.follow_shipping_tax(rate);
@@ -171,7 +172,9 @@ pub(super) fn prepare(
     let parcel = address.as_ref().filter(|_| lines.iter().any(|line| !line.extra.no_shipping));
     let tax_country = tax_country(draft, parcel);
     let address = address.map(|address| address.sealed);
-    let (source, reinstates, start) = (Source::Direct, None, Start::Binding);
+    let source = Source::Direct;
+    let reinstates = None;
+    let start = Start::Binding;
     Ok(Placement {
         id,
         customer,

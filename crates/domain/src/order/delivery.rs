@@ -46,7 +46,8 @@ impl Order {
                 Evidence::Unknown
             }
         };
-        let (shipped_at, delivered_at) = (self.extra.shipped_at, self.extra.delivered_at);
+        let shipped_at = self.extra.shipped_at;
+        let delivered_at = self.extra.delivered_at;
         match stage.status {
             Status::Shipping => Delivery::Underway(evidence(shipped_at, !self.is_from_level_1())),
             Status::Delivered => Delivery::Arrived(evidence(delivered_at, !self.is_from_level_1())),

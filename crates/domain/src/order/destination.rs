@@ -64,7 +64,8 @@ pub(super) fn tax_country(
     draft: &mut Draft<'_>,
     parcel: Option<&Destination>,
 ) -> Option<CountryCode> {
-    let (there, shop) = (parcel.and_then(|it| it.country), draft.get::<Shop>(()));
+    let there = parcel.and_then(|it| it.country);
+    let shop = draft.get::<Shop>(());
     let own =
         shop.filter(|it| there.is_none_or(|there| it.profile.shipping_tax_of(there).is_none()));
     own.and_then(|it| it.profile.country).or(there).filter(|_| draft.has(Feature::Records))

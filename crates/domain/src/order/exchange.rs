@@ -81,7 +81,8 @@ impl Rule for OrderExchange {
         if !old.extra.no_shipping {
             label::outdate(draft, &mut order);
         }
-        let (units, cause) = (u64::from(quantity), Cause::order(order.id));
+        let units = u64::from(quantity);
+        let cause = Cause::order(order.id);
         supply.allot(draft, order.id);
         // The order may already have had a line for the new variant.
         let joined = order.lines.iter().find(|line| line.pool == new.pool).unwrap_or(&new);

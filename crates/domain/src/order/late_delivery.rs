@@ -70,7 +70,8 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
         return amend(draft, order, OrderEvent::DeliveryReported);
     }
     arrived.extra.is_reopened |= order.status == Status::Confirmed;
-    let (from, tracking_no) = (order.status, order.tracking_no);
+    let from = order.status;
+    let tracking_no = order.tracking_no;
     draft.publish(Event::OrderStatus { order: id, from, to: status, due_at, tracking_no });
     // The mail tells the buyer the new end of their period.
     notify_of_order(draft, &arrived);

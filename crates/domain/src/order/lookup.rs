@@ -21,11 +21,13 @@ impl OrderNumber {
         if let Some(kept) = view.get::<KeptNumber>((ticket, position)) {
             return Some(kept.order);
         }
-        let (first, last) = (OrderId::new(0), OrderId::new(u128::MAX));
+        let first = OrderId::new(0);
+        let last = OrderId::new(u128::MAX);
         let placed = view.scan::<OrdersByTicket>((ticket, first), (ticket, last), PER_TICKET_MAX);
         let has_it = |id: &_| view.get::<Order>(*id).is_some_and(|it| it.number() == Some(self));
         placed.into_iter().map(|(_, id)| id).find(has_it).or_else(|| {
-            let (first, last) = ((ticket, position, first), (ticket, position, last));
+            let first = (ticket, position, first);
+            let last = (ticket, position, last);
             view.scan::<ArchivedByTicket>(first, last, 1).pop().map(|(.., id)| id)
         })
     }

@@ -23,7 +23,8 @@ pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reaso
     {
         return false;
     }
-    let (mut changed, mut units) = (order.clone(), Vec::new());
+    let mut changed = order.clone();
+    let mut units = Vec::new();
     for line in &mut changed.lines {
         let is_due = line.is_from(sale) && order.units_of(line) > 0;
         let is_taken = is_due && order.is_outstanding(line);

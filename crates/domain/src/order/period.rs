@@ -70,7 +70,8 @@ fn end_of_last_day(
 ) -> Millis {
     let last_day = arrived_at.plus(offset_at(arrived_at)).plus(window_ms).get().div_euclid(DAY_MS);
     // Day 0, the first of January 1970, was a Thursday.
-    let (saturday, sunday) = (2, 3);
+    let saturday = 2;
+    let sunday = 3;
     let days = match last_day.rem_euclid(7) {
         day if day == saturday => 3,
         day if day == sunday => 2,

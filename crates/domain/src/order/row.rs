@@ -760,7 +760,9 @@ impl Row for Order {
     stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
-        let (id, ticket, status) = (self.id, self.ticket.revision, self.status);
+        let id = self.id;
+        let ticket = self.ticket.revision;
+        let status = self.status;
         rows.0.reserve(self.lines.len().saturating_mul(3).saturating_add(6));
         rows.add::<OrdersByTicket>((ticket, id));
         rows.add::<OrdersByCustomer>((self.customer, ticket, id));

@@ -81,7 +81,8 @@ fn refund(
     mut order: Order,
     command: &OrderRefund,
 ) -> Result<Arc<Order>, Refusal> {
-    let (status, left) = (order.status, refundable(&order));
+    let status = order.status;
+    let left = refundable(&order);
     // A partial refund of a fully refunded order is refused for its amount, not for the order's
     // status.
     let asks_too_much = is_partial(command) && !order.payment.captures.is_empty();
@@ -150,7 +151,8 @@ fn requested(
     command: &OrderRefund,
     is_exact: bool,
 ) -> Result<(Vec<u32>, i64), Refusal> {
-    let (all, left) = (units_left(order), refundable(order));
+    let all = units_left(order);
+    let left = refundable(order);
     let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
     let is_last = units == all;
     let has_units = units.iter().any(|quantity| *quantity > 0);

@@ -35,7 +35,8 @@ pub(super) fn take_back(
     }
     // The draw report uses the reason to tell who gave the units up.
     order.reason = Some(by);
-    let (left, is_last) = (refundable(&order), units == units_left(&order));
+    let left = refundable(&order);
+    let is_last = units == units_left(&order);
     if is_last && order.status != Status::Confirmed {
         // No units remain, so the order ends and all the remaining money is refunded.
         return refund::end(draft, order, left, Reason::Cancel, note);

@@ -175,7 +175,9 @@ impl Order {
     fn refund_parts(&self) -> Vec<RefundPart> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
-        let (mut given, mut failed, mut parts) = (self.waived(), ByRate::new(), Vec::new());
+        let mut given = self.waived();
+        let mut failed = ByRate::new();
+        let mut parts = Vec::new();
         for refund in refunds {
             // A refund without units first covers the units whose refund failed.
             let named =
@@ -244,7 +246,8 @@ fn tax_of(amounts: &ByRate) -> i64 {
 /// parts may not add up to `amount` if it is negative, or if the weights add up to 0.
 pub(crate) fn split(amount: i64, weights: &ByRate) -> ByRate {
     let total = i128::from(sum(weights));
-    let (mut parts, mut remainders) = (ByRate::new(), Vec::new());
+    let mut parts = ByRate::new();
+    let mut remainders = Vec::new();
     for (rate, weight) in weights {
         let exact = i128::from(amount).saturating_mul((*weight).into());
         parts

@@ -127,7 +127,8 @@ fn is_over(draft: &mut Draft<'_>, order: &Order) -> bool {
 /// Returns whether the shop owes a customer money, counting the orders that this decision has
 /// already written.
 pub(crate) fn is_owed(draft: &Draft<'_>, customer: UserId) -> bool {
-    let (first, last) = ((customer, OrderId::new(0)), (customer, OrderId::new(u128::MAX)));
+    let first = (customer, OrderId::new(0));
+    let last = (customer, OrderId::new(u128::MAX));
     let mut written = draft.written::<Order>().map(|(_, order)| order);
     !draft.base().scan::<OwedByCustomer>(first, last, 1).is_empty()
         || written.any(|order| order.customer == customer && order.may_owe_money())
@@ -154,7 +155,8 @@ pub(crate) fn has_at_least(draft: &mut Draft<'_>, customer: UserId, limit: u32) 
 /// Returns how many unpaid orders a customer has, counted up to `limit`.
 fn count(draft: &Draft<'_>, customer: UserId, limit: usize) -> usize {
     let mine = |order: &Order| order.customer == customer && order.status == Status::PaymentPending;
-    let (mut ended, mut begun) = (0usize, 0usize);
+    let mut ended = 0usize;
+    let mut begun = 0usize;
     for (before, now) in draft.written::<Order>() {
         match (before.is_some_and(mine), mine(now)) {
             (true, false) => ended = ended.saturating_add(1),

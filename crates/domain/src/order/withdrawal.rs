@@ -87,7 +87,8 @@ impl OrderWithdraw {
         let lines = order.lines.iter().zip(&units).filter(|(_, units)| **units > 0);
         let lines: Vec<_> = lines.map(|(line, units)| EventLine::of(line, *units)).collect();
         let named: Vec<_> = lines.iter().map(|line| (line.pool, line.quantity)).collect();
-        let (effect, before) = (effect_of(draft, &order, &units, at), order.clone());
+        let effect = effect_of(draft, &order, &units, at);
+        let before = order.clone();
         if draft.is_staff_act_on(order.customer) {
             let removes = matches!(effect, WithdrawalEffect::Canceled | WithdrawalEffect::Refunded);
             for (line, _) in order.lines.iter().zip(&units).filter(|(_, units)| **units > 0) {
@@ -183,8 +184,8 @@ fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) ->
 /// longer needed, capped at the money that can still be refunded. If no units would be left,
 /// returns all of that money.
 fn refund_for(order: &Order, units: &[u32]) -> i64 {
-    let (price, left) =
-        (price_of(order, units).saturating_add(needless_fee(order, units)), refundable(order));
+    let price = price_of(order, units).saturating_add(needless_fee(order, units));
+    let left = refundable(order);
     if units == units_left(order) { left } else { price.min(left) }
 }
 

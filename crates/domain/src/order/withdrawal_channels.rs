@@ -32,9 +32,11 @@ impl Rule for WithdrawalRecord {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let (statement, now) = (&self.statement, draft.now());
+        let statement = &self.statement;
+        let now = draft.now();
         statement.check()?;
-        let (order, at) = (load(draft, statement.id)?, self.received_at.unwrap_or(now));
+        let order = load(draft, statement.id)?;
+        let at = self.received_at.unwrap_or(now);
         let at = backdating::within_life(draft, &order, "/received_at", at)?;
         let units = statement.accepted_units(draft, &order)?;
         require_refund_within_limit(draft, actor, &order, &units, at)?;
@@ -60,8 +62,8 @@ impl Rule for WithdrawalByCode {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        let (statement, code) =
-            (&self.statement, TypedCode::of(CodePurpose::Withdrawal, self.email, self.mac));
+        let statement = &self.statement;
+        let code = TypedCode::of(CodePurpose::Withdrawal, self.email, self.mac);
         statement.check()?;
         code.require(draft)?;
         let account = by_email(draft.base(), self.email);

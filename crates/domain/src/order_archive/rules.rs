@@ -84,7 +84,8 @@ fn removable(
 }
 
 fn remove_order(draft: &mut Draft<'_>, order: &Order, file: u64) {
-    let (id, customer) = (order.id, order.customer);
+    let id = order.id;
+    let customer = order.customer;
     let mut counted = Vec::new();
     for line in &order.lines {
         let sold = if order.status.is_sold() { line.units_left() } else { 0 };

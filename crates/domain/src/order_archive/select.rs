@@ -85,7 +85,8 @@ impl Search {
     }
 
     fn orders(&mut self, view: &dyn RowSource) -> Vec<Arc<Order>> {
-        let (mut found, mut lines) = (Vec::new(), 0_usize);
+        let mut found = Vec::new();
+        let mut lines = 0_usize;
         let (Some(first), Some(cutoff)) = (self.next.take(), self.cutoff) else { return found };
         let last = (Revision::new(u64::MAX), OrderId::new(u128::MAX));
         for (place, count) in
@@ -124,12 +125,15 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
 /// Returns the oldest rows of the journal that may be archived, as many as fit in a file.
 pub(super) fn old_journal(view: &dyn RowSource, now: Millis) -> Vec<Arc<Journal>> {
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
-    let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
+    let cutoff = cutoff(view, now, retention_ms);
+    let marks = view.retention();
     // Once both retention marks have passed a row, it never changes again.
     let is_old = |row: &Arc<Journal>| {
         row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.events)
     };
-    let (mut found, mut movements, mut next) = (Vec::new(), 0_usize, Revision::new(0));
+    let mut found = Vec::new();
+    let mut movements = 0_usize;
+    let mut next = Revision::new(0);
     // One by one, because a single row may have thousands of movements.
     while let Some(row) = view.rows::<Journal>(next, 1).pop().filter(is_old) {
         movements = movements.saturating_add(row.movements.len());

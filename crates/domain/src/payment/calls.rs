@@ -27,7 +27,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
             let call = order.payment.next_call()?;
             Some((call, order.payment.provider_of(call)))
         };
-        let (had, has) = (before.and_then(wanted), wanted(now));
+        let had = before.and_then(wanted);
+        let has = wanted(now);
         // Each refund starts with no failed attempts. Level 1 keeps the effect unless the call changes.
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);

@@ -53,7 +53,8 @@ pub(super) fn apply(
     }
     link.news.take_if(|news| report.call == LinkCall::Read(*news));
     let seen = merged(link.seen.clone(), &report.seen);
-    let (before, state) = (link.phase, seen.state);
+    let before = link.phase;
+    let state = seen.state;
     let was_authorized = order.payment.attempt_at(report.link) == Some(LinkAttempt::Authorized);
     order.payment.record_attempt((report.link, report.call), state, attempt);
     link.phase = next_phase(draft, &order, &link, report, seen.total);
@@ -183,7 +184,8 @@ fn next_phase(
     report: &LinkReport,
     total: Option<i64>,
 ) -> Phase {
-    let (number, state) = (report.link, report.seen.state);
+    let number = report.link;
+    let state = report.seen.state;
     let is_right = mismatch::has_right_total(order, number, total);
     let is_in_time = order.status == Status::PaymentPending && link.phase != Phase::Over;
     let is_disputed = order.payment.disputed_link() == Some(number);

@@ -214,7 +214,8 @@ fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -
 /// payment.
 fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
     let waived = open_waiver(order);
-    let (payment, part) = (&mut order.payment, amount.min(waived));
+    let payment = &mut order.payment;
+    let part = amount.min(waived);
     // A waiver from level 4 is not in the balance yet.
     let balance = payment.balance_mut();
     balance.waived = balance.waived.max(waived);

@@ -23,7 +23,8 @@ pub(crate) fn publish(
     amount: i64,
     code: Option<&str>,
 ) {
-    let (payment, code) = (order.payment_id(), code.map(Into::into));
+    let payment = order.payment_id();
+    let code = code.map(Into::into);
     draft.publish(Event::Payment { payment, what, amount, code });
 }
 
@@ -70,7 +71,8 @@ pub(super) fn publish_difference(draft: &mut Draft<'_>, order: &Order) {
     }
     // What is left was taken out of the list, for example because its transfer was reversed.
     for (refund, _) in announced.into_iter().filter(|(_, (amount, _))| *amount > 0) {
-        let (payment, what) = (order.payment_id(), PaymentEvent::RefundChanged);
+        let payment = order.payment_id();
+        let what = PaymentEvent::RefundChanged;
         draft.publish(Event::Refund { payment, refund, what, amount: 0, code: None });
     }
 }
@@ -150,6 +152,8 @@ const fn event_for(status: RefundStatus) -> PaymentEvent {
 
 /// Builds the event `what` for one refund of the order.
 fn event_of(order: &Order, refund: &RefundEntry, what: PaymentEvent) -> Event {
-    let (payment, amount, code) = (order.payment_id(), refund.amount, refund.failure_code.clone());
+    let payment = order.payment_id();
+    let amount = refund.amount;
+    let code = refund.failure_code.clone();
     Event::Refund { payment, refund: refund.id, what, amount, code }
 }

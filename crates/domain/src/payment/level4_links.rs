@@ -72,10 +72,8 @@ fn follow(
     let is_current = external.next_call() == Some((number, call));
     let is_right = external.accepts(order.total, seen.total) && report.url.is_some();
     let link = external.link_mut(number).ok_or_else(|| field::invalid("/link", "invalid"))?;
-    let (was, is_paid) = (
-        link.seen.as_ref().map(|it| it.state),
-        matches!(seen.state, LinkState::Paid | LinkState::Fulfilled),
-    );
+    let was = link.seen.as_ref().map(|it| it.state);
+    let is_paid = matches!(seen.state, LinkState::Paid | LinkState::Fulfilled);
     let is_settled =
         matches!(link.phase, Phase::Paid | Phase::Flagging | Phase::Flagged | Phase::Moved);
     if !is_current && (is_settled || !(is_paid || (call == LinkCall::Open && link.url.is_none()))) {
@@ -90,8 +88,8 @@ fn follow(
         shop,
         ..if seen.number.is_some() { seen.clone() } else { known }
     });
-    let (is_unpaid, is_open) =
-        (order.status == Status::PaymentPending, order.status == Status::Paid);
+    let is_unpaid = order.status == Status::PaymentPending;
+    let is_open = order.status == Status::Paid;
     let (phase, effect) = match (link.phase, seen.state) {
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => (Phase::Flagged, Effect::Refunded),
         (Phase::Flagging | Phase::Flagged, _) => (Phase::Flagged, Effect::None),

@@ -28,7 +28,8 @@ pub(super) fn record(
     if order.payment.extra.refunds.len() >= REFUNDS_MAX {
         return Err(Refusal::TooManyRefunds);
     }
-    let (name, pays) = (name(command, &order)?, order.status == Status::PaymentPending);
+    let name = name(command, &order)?;
+    let pays = order.status == Status::PaymentPending;
     if pays {
         // Staff accept this amount as full payment. A shortfall counts towards their refund
         // limit.

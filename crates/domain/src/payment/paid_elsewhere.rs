@@ -37,7 +37,8 @@ pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Orde
         };
         from.phase = Phase::Moved;
     }
-    let (adds_tax, origin) = (old.adds_tax, old.origin.filter(|_| compares).or(Some(late.id)));
+    let adds_tax = old.adds_tax;
+    let origin = old.origin.filter(|_| compares).or(Some(late.id));
     order.payment.extra.external =
         Some(External { adds_tax, links, origin, ..External::default() }.into());
     order.payment.method.clone_from(&late.payment.method);

@@ -86,7 +86,8 @@ pub(super) fn request_shortfall(
     capture: u32,
     note: Option<&BuyerText>,
 ) -> i64 {
-    let (amount, reason) = (order.payment.shortfall(capture), reason_for(order, capture));
+    let amount = order.payment.shortfall(capture);
+    let reason = reason_for(order, capture);
     request(draft, &mut order.payment, NewRefund { capture, amount, reason, note: note.cloned() });
     amount
 }
@@ -279,7 +280,8 @@ pub(crate) fn end_failure_review(order: &mut Order) {
 }
 
 pub(super) fn update(order: &mut Order) {
-    let (payment, is_sold) = (&mut order.payment, order.status.is_sold());
+    let payment = &mut order.payment;
+    let is_sold = order.status.is_sold();
     if !is_sold && payment.extra.granted >= payment.amount_of(0) {
         // The whole capture is refunded, so this is no longer a partial refund.
         payment.extra.granted = 0;

@@ -55,7 +55,8 @@ impl Rule for PaymentReport {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         require_fields(&self.report)?;
-        let (mut order, provider) = (lifecycle::load(draft, self.order)?, self.provider);
+        let mut order = lifecycle::load(draft, self.order)?;
+        let provider = self.provider;
         let method = order.payment.method.as_ref().filter(|method| method.provider == provider);
         match &self.report {
             ProviderReport::News => {

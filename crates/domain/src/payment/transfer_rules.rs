@@ -156,7 +156,8 @@ impl TransferRecord {
         field::require(amount <= Money::TOTAL_MAX, "/amount", "out_of_range")?;
         require_room(draft, &order, self.reference.as_ref())?;
         let transfer = deposit::arrived(draft, amount, self.received_at, self.reference.clone());
-        let (rest, paid_at) = (order.amount_missing().saturating_sub(amount), transfer.received_at);
+        let rest = order.amount_missing().saturating_sub(amount);
+        let paid_at = transfer.received_at;
         if rest <= 0 {
             // The transfer covers all that was missing, so there is nothing to waive.
             let route = Route::of_settlements(draft);
@@ -184,7 +185,8 @@ impl Rule for TransferRecord {
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         self.check().refuse()?;
         require_recent(draft, self.received_at)?;
-        let (order, has_balances) = (load(draft, self.order)?, draft.has(Feature::Balances));
+        let order = load(draft, self.order)?;
+        let has_balances = draft.has(Feature::Balances);
         let pays = order.status == Status::PaymentPending;
         let is_the_rest = has_balances && self.amount == Some(deposit::open_waiver(&order));
         // Nobody was asked for money for a free order.

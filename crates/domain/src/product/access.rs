@@ -59,7 +59,8 @@ impl Variant {
     /// Returns the variants of a product with their general stock; none unless it is a parent.
     pub fn all_of(view: &dyn RowSource, parent: &Product) -> Vec<Self> {
         let variant = |id: &ProductId| {
-            let (product, pool) = (view.get::<Product>(*id)?, view.get(PoolId::Product(*id))?);
+            let product = view.get::<Product>(*id)?;
+            let pool = view.get(PoolId::Product(*id))?;
             Some(Self::of(&product, product.price, *pool))
         };
         parent.extra.variants.iter().filter_map(variant).collect()

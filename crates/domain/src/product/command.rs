@@ -103,7 +103,8 @@ impl ProductUpdate {
 
     /// Copies the fields that this update sets into `product`.
     pub fn apply(&self, product: &mut Product) {
-        let (changes, extra) = (&self.extra, &mut product.extra);
+        let changes = &self.extra;
+        let extra = &mut product.extra;
         set(&mut product.name, &self.name);
         set(&mut product.description, &self.description);
         set(&mut product.image_url, &self.image_url);

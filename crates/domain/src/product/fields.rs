@@ -102,7 +102,8 @@ pub(super) fn sku(
 ) -> Result<(), Refusal> {
     let Some(sku) = sku else { return Ok(()) };
     let key = sku_key(sku);
-    let (first, last) = ((key, ProductId::new(0)), (key, ProductId::new(u128::MAX)));
+    let first = (key, ProductId::new(0));
+    let last = (key, ProductId::new(u128::MAX));
     match draft.base().scan::<ProductsBySku>(first, last, 1).pop() {
         Some((_, product)) if product != owner => Err(Refusal::SkuTaken { product }),
         Some(_) | None => Ok(()),

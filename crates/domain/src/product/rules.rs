@@ -73,7 +73,8 @@ impl Rule for ProductSetStatus {
 
 /// Creates a product, its pool and its initial stock.
 fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusal> {
-    let (errors, extra) = (command.check(), &command.extra);
+    let errors = command.check();
+    let extra = &command.extra;
     errors.refuse_except(&["/images/", "/sku", "/stock"])?;
     fields::images(draft, &extra.images, &errors)?;
     errors.refuse_at("/sku")?;
@@ -110,7 +111,8 @@ fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusa
 /// Validates and applies an edit of a product. Existing orders keep the values they were placed
 /// with. Changes carry over to its variants, and to unopened sales that follow its price.
 fn update(draft: &mut Draft<'_>, command: &ProductUpdate) -> Result<Done, Refusal> {
-    let (errors, changes) = (command.check(), &command.extra);
+    let errors = command.check();
+    let changes = &command.extra;
     errors.refuse_except(&["/images/", "/sku"])?;
     fields::images(draft, changes.images.as_deref().unwrap_or_default(), &errors)?;
     let mut product = load(draft, command.id)?;

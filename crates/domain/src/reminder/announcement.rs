@@ -75,7 +75,8 @@ impl Service {
 impl NextDropList {
     /// Returns the lists that have an announced sale.
     pub fn announced(view: &dyn RowSource) -> Vec<Arc<Self>> {
-        let (first, last) = (ProductId::new(0), ProductId::new(u128::MAX));
+        let first = ProductId::new(0);
+        let last = ProductId::new(u128::MAX);
         let products = view.scan::<AnnouncedProducts>(first, last, usize::MAX);
         products.into_iter().filter_map(|product| view.get::<Self>(product)).collect()
     }

@@ -58,7 +58,8 @@ pub struct Booking {
 impl SaleReminder {
     /// Returns all reminders of a buyer, including canceled ones.
     pub fn of_buyer(view: &dyn RowSource, customer: UserId) -> impl Iterator<Item = Arc<Self>> {
-        let (first, last) = ((customer, SaleId::new(0)), (customer, SaleId::new(u128::MAX)));
+        let first = (customer, SaleId::new(0));
+        let last = (customer, SaleId::new(u128::MAX));
         let keys = view.scan::<RemindersByCustomer>(first, last, PER_BUYER_MAX);
         keys.into_iter().filter_map(|(customer, sale)| view.get((sale, customer)))
     }
@@ -73,7 +74,8 @@ impl Booking {
         reminder: &SaleReminder,
         session: Option<SessionId>,
     ) -> Option<Self> {
-        let (booked, sale) = (reminder.booked?, view.get::<Sale>(reminder.sale)?);
+        let booked = reminder.booked?;
+        let sale = view.get::<Sale>(reminder.sale)?;
         let is_reachable = |user: &User| user.is_active() && user.account.is_some();
         let status = if has_entered(view, &sale, reminder.customer) {
             MailStatus::Entered

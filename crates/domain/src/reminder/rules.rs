@@ -36,7 +36,8 @@ impl Rule for ReminderBook {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let (customer, sale) = (user(actor)?, whole_sale(draft, self.sale)?);
+        let customer = user(actor)?;
+        let sale = whole_sale(draft, self.sale)?;
         let product = draft
             .get::<Product>(sale.product)
             .filter(|it| !it.extra.is_draft && !sale.extra.is_draft);
@@ -112,7 +113,8 @@ impl Rule for ReminderCancel {
         let reminder = reminder.ok_or(Refusal::NotFound(Kind::Reminder))?;
         remove(draft, &reminder);
         if !reminder.mailed_for.is_empty() {
-            let (sessions, reminder) = (Vec::new(), Arc::unwrap_or_clone(reminder));
+            let sessions = Vec::new();
+            let reminder = Arc::unwrap_or_clone(reminder);
             draft.put(SaleReminder { booked: None, variant: None, sessions, ..reminder });
         }
         Ok(Done::Accepted)

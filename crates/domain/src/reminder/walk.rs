@@ -44,7 +44,8 @@ pub enum Task {
 impl ReminderList {
     /// Returns the reminder lists that are not marked as finished yet.
     pub fn unfinished(view: &dyn RowSource) -> Vec<Self> {
-        let (first, last) = (SaleId::new(0), SaleId::new(u128::MAX));
+        let first = SaleId::new(0);
+        let last = SaleId::new(u128::MAX);
         let sales = view.scan::<UnfinishedReminderLists>(first, last, usize::MAX);
         sales.into_iter().filter_map(|sale| view.get::<Self>(sale)).map(|list| *list).collect()
     }
@@ -100,7 +101,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         moved.map(|(_, sale)| (sale.id, sale.opens_at, sale.extra.admission.draw.is_some()));
     for (sale, opens_at, is_draw) in moved.collect::<Vec<_>>() {
         let Some(old) = draft.get::<ReminderList>(sale) else { continue };
-        let (booked, now) = (old.booked, draft.now());
+        let booked = old.booked;
+        let now = draft.now();
         let mut list =
             ReminderList { booked, pending: booked, ..ReminderList::new(sale, opens_at) };
         if opens_at > old.opens_at {
@@ -118,7 +120,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
 /// Returns the booking revisions and buyers of up to `BATCH_MAX` of a sale's reminders, in booking
 /// order, starting at revision `from`.
 fn batch(view: &dyn RowSource, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
-    let (first, last) = ((sale, from, UserId::new(0)), (sale, REVISIONS.1, UserId::new(u128::MAX)));
+    let first = (sale, from, UserId::new(0));
+    let last = (sale, REVISIONS.1, UserId::new(u128::MAX));
     let keys = view.scan::<RemindersBySale>(first, last, BATCH_MAX);
     keys.into_iter().map(|(_, revision, customer)| (revision, customer)).collect()
 }
@@ -160,7 +163,8 @@ fn is_scheduled(view: &dyn RowSource, reminder: &SaleReminder) -> bool {
 /// mail limit is skipped. So is a reminder that should no longer be mailed. Records each queued
 /// mail in its reminder and in the daily count.
 fn queue_mails(draft: &mut Draft<'_>, list: &mut ReminderList, per_day: Option<u32>) {
-    let (room, mut queued) = (room(draft.base(), draft.now(), per_day), 0_u32);
+    let room = room(draft.base(), draft.now(), per_day);
+    let mut queued = 0_u32;
     for (revision, customer) in batch(draft.base(), list.sale, list.next_mail) {
         let reminder = draft.get::<SaleReminder>((list.sale, customer));
         if let Some(reminder) = reminder.filter(|it| is_scheduled(&draft.after(), it)) {

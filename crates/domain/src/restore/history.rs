@@ -37,6 +37,7 @@ pub fn lost_by_restore(view: &dyn RowSource, revision: Revision) -> Option<Milli
 
 /// Returns the audit entry of the first restore or recovery after `revision`, if any.
 fn entry_after(view: &dyn RowSource, revision: Revision) -> Option<Arc<AuditEntry>> {
-    let (first, last) = ((revision, u64::MAX), (Revision::new(u64::MAX), u64::MAX));
+    let first = (revision, u64::MAX);
+    let last = (Revision::new(u64::MAX), u64::MAX);
     view.get(view.scan::<Restores>(first, last, 1).first()?.1)
 }

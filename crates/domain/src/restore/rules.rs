@@ -154,7 +154,8 @@ impl Rule for StaleDataReport {
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::text("/reason", &self.reason, REASON_CHARS_MAX)?;
         if draft.get::<StaleData>(()).is_none() {
-            let (reason, since) = (self.reason.clone(), draft.now());
+            let reason = self.reason.clone();
+            let since = draft.now();
             draft.put(StaleData { reason, since, shared_until: self.shared_until });
         }
         Ok(Done::Accepted)

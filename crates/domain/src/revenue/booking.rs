@@ -101,7 +101,8 @@ impl Booking {
     /// if `sign` is -1. The transaction's tax changes accordingly, but its amount does not.
     fn add(&mut self, taxed: &Taxed, sign: i64) {
         for (rate, (gross, tax)) in taxed {
-            let (gross, tax) = (gross.saturating_mul(sign), tax.saturating_mul(sign));
+            let gross = gross.saturating_mul(sign);
+            let tax = tax.saturating_mul(sign);
             let sum = self.taxed.entry(*rate).or_default();
             *sum = (sum.0.saturating_add(gross), sum.1.saturating_add(tax));
             self.transaction.tax = self.transaction.tax.saturating_add(tax);
@@ -153,7 +154,8 @@ fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
     }
     let transfers = before.payment.extra.balance.iter().flat_map(|it| it.standing());
     let pairs = transfers.map(|it| {
-        let (at, amount) = (it.received_at, it.amount);
+        let at = it.received_at;
+        let amount = it.amount;
         [correction(before, at, amount.saturating_neg()), correction(order, at, amount)]
     });
     pairs.flatten().collect()

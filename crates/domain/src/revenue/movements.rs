@@ -133,7 +133,8 @@ impl Transaction {
     /// time before transactions were stored. Leaves out incoming bank transfers with a recorded
     /// time of arrival, whose transactions are stored.
     pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
-        let (refunds, mut all) = (refunds::listed(order), Vec::new());
+        let refunds = refunds::listed(order);
+        let mut all = Vec::new();
         for (capture, _) in (0u32..).zip(&order.payment.captures) {
             // Money that did not pay for the order got its refund when it came.
             let refunded_at =
@@ -169,7 +170,8 @@ impl Transaction {
         let counted = all.iter().map(|it| it.amount.min(0)).fold(0, i64::saturating_add);
         let rest =
             outgoing_total(order).saturating_add(counted).min(order.payment.charged_back_in_all());
-        let (kind, at) = (TransactionKind::Chargeback, order.row.updated.now);
+        let kind = TransactionKind::Chargeback;
+        let at = order.row.updated.now;
         all.extend((rest > 0).then(|| Self::new(order, 0, kind, at, rest.saturating_neg())));
         all.retain(|it| it.at < until);
         all

@@ -21,8 +21,10 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let may_have_money =
         |it: &Order| it.status != Status::PaymentPending || it.payment.extra.balance.is_some();
     let moved = draft.written::<Order>().filter(|(_, now)| may_have_money(now));
-    let (mut sums, mut bookings, mut unpaid, now) =
-        (Vec::new(), Vec::new(), Vec::new(), draft.now());
+    let mut sums = Vec::new();
+    let mut bookings = Vec::new();
+    let mut unpaid = Vec::new();
+    let now = draft.now();
     for (before, order) in moved {
         let Sums { orders, paid, refunded } = difference(before, order);
         // A transfer whose date is corrected changes none of these sums, but moves to another day.
@@ -83,7 +85,8 @@ fn change(draft: &mut Draft<'_>, at: Millis, account: Account, apply: impl FnOnc
 
 /// Adds a booking to the sums by country and tax rate for its quarter of an hour.
 fn add_to_tax_sums(draft: &mut Draft<'_>, booking: &Booking) {
-    let (from, since) = (quarter_of(booking.transaction.at), draft.stamp().revision);
+    let from = quarter_of(booking.transaction.at);
+    let since = draft.stamp().revision;
     let mut row = draft
         .get::<TaxSums>(from)
         .map_or(TaxSums { from, since, lines: Vec::new() }, Arc::unwrap_or_clone);

@@ -50,7 +50,8 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
         part.extra.units_to_take == 0 && balances(view, PoolId::Sale(part.id)).stocked() == 0
     };
     let has_no_units = parts.iter().all(is_empty);
-    let (created_at, is_draw) = (sale.row.created.now, sale.extra.admission.draw.is_some());
+    let created_at = sale.row.created.now;
+    let is_draw = sale.extra.admission.draw.is_some();
     let pay_within_ms = sale.pay_within_ms.unwrap_or_else(|| view.settings().pay_within_ms);
     let takes_transfers = view.shop().profile.payment_instructions.is_some()
         && parts.iter().any(|it| it.price.amount > 0);

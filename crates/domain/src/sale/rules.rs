@@ -384,7 +384,8 @@ fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
         return Err(Refusal::VariantRequired);
     }
     require_not_over(&sale, draft.now())?;
-    let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
+    let general = PoolId::Product(sale.product);
+    let allotted = PoolId::Sale(sale.id);
     let (from, to) = match command.allotment {
         Allotment::UpFromGeneral | Allotment::UpFromNew => (general, allotted),
         Allotment::Down => (allotted, general),

@@ -26,7 +26,8 @@ use crate::view::{RowSource, View as _};
 /// the sale has no variants.
 pub fn all_of(view: &dyn RowSource, parent: &Sale) -> Vec<Variant> {
     let variant = |id: &SaleId| {
-        let (sale, pool) = (view.get::<Sale>(*id)?, view.get::<Pool>(PoolId::Sale(*id))?);
+        let sale = view.get::<Sale>(*id)?;
+        let pool = view.get::<Pool>(PoolId::Sale(*id))?;
         Some(Variant::of(&*view.get::<Product>(sale.product)?, sale.price, *pool))
     };
     parent.extra.variants.iter().filter_map(variant).collect()
@@ -39,7 +40,8 @@ pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
 
 /// Adds the balances and the waitlist count of a variant's pool to those of `sum`.
 pub(crate) fn add(mut sum: Pool, pool: &Pool) -> Pool {
-    let (to, from) = (&mut sum.balances, pool.balances);
+    let to = &mut sum.balances;
+    let from = pool.balances;
     to.available = to.available.saturating_add(from.available);
     to.held = to.held.saturating_add(from.held);
     to.sold = to.sold.saturating_add(from.sold);
@@ -83,7 +85,8 @@ pub(super) fn named(
     field::require(!parent.is_parent() || !named.is_empty(), "/variants", "required")?;
     field::require(named.len() <= VARIANTS_MAX, "/variants", "too_long")?;
     field::require(named.is_empty() || command.units == 0, "/units", "invalid")?;
-    let (mut seen, mut variants) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut variants = Vec::new();
     for (at, (id, units)) in named.iter().enumerate() {
         let pointer = format!("/variants/{at}/product_id");
         let product = draft.get::<Product>(*id).filter(|it| it.extra.parent == Some(parent.id));

@@ -90,7 +90,9 @@ pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
 /// [`Bug::EventBeforeOrder`] is armed. Otherwise does nothing.
 pub(crate) fn announce(draft: &mut Draft<'_>, command: &OrderCreate) {
     if let (true, Some(currency)) = (armed(Bug::EventBeforeOrder), Currency::new("KRW")) {
-        let (order, pay_by, source) = (command.id, draft.now(), Source::Direct);
+        let order = command.id;
+        let pay_by = draft.now();
+        let source = Source::Direct;
         let lines = Vec::new();
         draft.publish(Event::OrderCreated { order, lines, total: 0, currency, pay_by, source });
     }

@@ -48,7 +48,8 @@ pub(super) fn end(draft: &mut Draft<'_>, id: SessionId, user: UserId) {
 pub(crate) fn open_of(draft: &Draft<'_>, user: UserId, kind: SessionKind) -> Vec<SessionId> {
     let first = (user, REVISIONS.0, SessionId::new(0));
     let last = (user, REVISIONS.1, SessionId::new(u128::MAX));
-    let (rows, most) = (draft.base(), kind.most().saturating_mul(2));
+    let rows = draft.base();
+    let most = kind.most().saturating_mul(2);
     let keys = match kind {
         SessionKind::Login => rows.scan::<LoginsByUser>(first, last, most),
         SessionKind::Issued => rows.scan::<IssuedByUser>(first, last, most),

@@ -88,7 +88,8 @@ pub(crate) fn resolve(draft: &mut Draft<'_>, actor: Actor) -> Result<Actor, Refu
             Ok(actor)
         }
         Actor::Session { user: id, session, role } => {
-            let (user, session) = (draft.get::<User>(id), draft.get::<Session>(session));
+            let user = draft.get::<User>(id);
+            let session = draft.get::<Session>(session);
             let now = acting_role(session.as_deref(), id, user.as_deref(), draft.now())?;
             let is_held_back =
                 must_set_up(session.as_deref(), user.as_deref(), || draft.settings());
@@ -158,7 +159,8 @@ pub(crate) fn log_in(
     refresh_key: u32,
 ) -> Arc<Session> {
     make_room(draft, user.id, SessionKind::Login);
-    let (now, settings) = (draft.now(), draft.settings());
+    let now = draft.now();
+    let settings = draft.settings();
     draft.publish(Event::Session { session: id, user: user.id, what: SessionEvent::Opened });
     draft.put(Session {
         id,

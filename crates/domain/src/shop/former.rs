@@ -19,7 +19,8 @@ impl FormerSeller {
             legal_name: it.seller.legal_name.as_ref().or(it.name.as_ref()).cloned(),
             ..it.seller.clone()
         };
-        let (seller, until) = (named(before), draft.now());
+        let seller = named(before);
+        let until = draft.now();
         if draft.has(Feature::KeptSeller)
             && (before.seller != Seller::default() || draft.has(Feature::Records))
             && seller != named(now)

@@ -127,7 +127,8 @@ impl ShopNames {
             next_at: if is_untried { Millis::default() } else { first.next_at },
             ..first
         };
-        let (certificate, next_at) = (Some(other.clone()), other.renews_at());
+        let certificate = Some(other.clone());
+        let next_at = other.renews_at();
         let second = ListedName { certificate, next_at, ..ListedName::new(&other.name) };
         Self { all: vec![first, second], ..Self::default() }
     }

@@ -39,8 +39,8 @@ impl Rule for NameChange {
         require_name(name)?;
         field::text_if_any("/default_url", default_url.as_ref(), URL_CHARS_MAX)?;
         let before = stored(draft)?;
-        let (mut row, position) =
-            (before.clone(), before.all.iter().position(|it| it.name == *name));
+        let mut row = before.clone();
+        let position = before.all.iter().position(|it| it.name == *name);
         field::require(position != Some(0) || *kind != ChangeKind::Remove, "/name", "invalid")?;
         match (kind, position) {
             (ChangeKind::Add, None) => row.all.push(ListedName::new(name)),
@@ -160,7 +160,8 @@ fn create(draft: &mut Draft<'_>, name: &str, has_www: bool) -> Result<Done, Refu
         return Ok(Done::Accepted);
     }
     let acme = draft.get::<Acme>(()).unwrap_or_default();
-    let (mut row, www) = (ShopNames::of_single(&acme, name), format!("www.{name}"));
+    let mut row = ShopNames::of_single(&acme, name);
+    let www = format!("www.{name}");
     if has_www && row.find(&www).is_none() && require_name(&www).is_ok() {
         row.all.push(ListedName::new(&www));
     }

@@ -111,7 +111,8 @@ impl SignIn {
     }
 
     fn sign_up(&self, draft: &mut Draft<'_>) -> Arc<User> {
-        let (terms_version, mailbox) = (self.terms_version, Some(self.code.mailbox));
+        let terms_version = self.terms_version;
+        let mailbox = Some(self.code.mailbox);
         let extra = UserExtra { terms_version, mailbox, ..UserExtra::default() };
         let account = Account { password_version: 0, ..self.account.clone() };
         users::insert(draft, User { extra, ..User::unknown(self.user) }, &self.data_key, account)

@@ -69,7 +69,8 @@ pub(crate) fn transfer(
     quantity: u64,
     cause: Cause,
 ) {
-    let (inside, outside) = (Bucket::Available, Bucket::Outside);
+    let inside = Bucket::Available;
+    let outside = Bucket::Outside;
     let leaves = Movement { from: inside, to: outside, quantity, reason };
     let arrives = Movement { from: outside, to: inside, quantity, reason };
     write(draft, from, leaves, cause.clone(), Some(to));
@@ -121,7 +122,8 @@ pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Resul
 /// Moves all available units of a closed sale back to its product's general stock (invariant S12).
 /// `order` is the order that freed them, if any, for the ledger.
 pub(crate) fn return_leftover(draft: &mut Draft<'_>, sale: &Sale, order: Option<OrderId>) {
-    let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
+    let general = PoolId::Product(sale.product);
+    let allotted = PoolId::Sale(sale.id);
     let available = pool_of(draft, allotted).balances.available;
     if available > 0 {
         let cause = Cause { order, ..Cause::default() };

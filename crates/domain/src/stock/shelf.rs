@@ -9,7 +9,8 @@ use crate::view::{RowSource, View as _};
 
 /// Returns the sold units of a pool that were neither shipped nor handed over.
 pub fn unshipped(view: &dyn RowSource, pool: PoolId) -> u64 {
-    let (first, last) = ((pool, OrderId::new(0), 0), (pool, OrderId::new(u128::MAX), u32::MAX));
+    let first = (pool, OrderId::new(0), 0);
+    let last = (pool, OrderId::new(u128::MAX), u32::MAX);
     view.scan::<UnshippedByPool>(first, last, usize::MAX)
         .into_iter()
         .map(|(.., units)| u64::from(units))

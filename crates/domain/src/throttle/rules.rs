@@ -35,7 +35,8 @@ impl Rule for LoginFail {
 fn fail(draft: &mut Draft<'_>, command: LoginFail) -> Result<Done, Refusal> {
     let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;
-    let (now, slot) = (draft.now(), LoginFailures::slot_of(email, device));
+    let now = draft.now();
+    let slot = LoginFailures::slot_of(email, device);
     let before = draft.get::<LoginFailures>(slot).filter(|row| now < row.ends_at);
     let count = before.as_ref().map_or(0, |row| row.count).saturating_add(1);
     draft.put(LoginFailures {

@@ -77,7 +77,8 @@ impl Rule for EmailChangeConfirm {
         require_sealed(&self.letter)?;
         let (user, old) = with_account(draft, user(actor)?)?;
         field::version(user.row, Some(self.if_version))?;
-        let (old_index, email_index) = (old.email_index, self.email_index);
+        let old_index = old.email_index;
+        let email_index = self.email_index;
         let new =
             Account { email_index, email_key: self.email_key, email: self.email.clone(), ..old };
         require_email_key(draft, &new)?;

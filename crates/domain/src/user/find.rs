@@ -8,7 +8,8 @@ use crate::view::{RowSource, View as _};
 /// Returns the user with this e-mail address.
 pub fn by_email(view: &dyn RowSource, email: EmailIndex) -> Option<UserId> {
     let head = email.head();
-    let (first, last) = ((head, UserId::new(0)), (head, UserId::new(u128::MAX)));
+    let first = (head, UserId::new(0));
+    let last = (head, UserId::new(u128::MAX));
     let found = view.scan::<UsersByEmail>(first, last, SAME_HEAD_MAX);
     let is_it = |id: &UserId| {
         let account = view.get::<User>(*id).and_then(|user| user.account.clone());

@@ -39,7 +39,8 @@ pub fn ahead_in_draw(
         return None;
     }
     let rank = place.map_or_else(|| entry.rank(), |place| Revision::new(place.into()));
-    let (listed, unreached) = (before(view, entry, rank, most), draw.unreached_total());
+    let listed = before(view, entry, rank, most);
+    let unreached = draw.unreached_total();
     if usize::try_from(listed).is_ok_and(|listed| listed >= most) {
         let others = view.get::<Pool>(entry.pool)?.waiting.saturating_sub(1);
         return Some(Ahead { at_most: place.unwrap_or(others).min(others), is_exact: false });

@@ -258,7 +258,8 @@ fn had_its_turn(draft: &mut Draft<'_>, pool: PoolId) -> bool {
 /// Returns a sale's rate limiter for promotions, and the promotions it allows per second. `None` if
 /// the sale has no such limit.
 fn pace_of(draft: &mut Draft<'_>, sale: &Sale) -> Option<(Pace, u32)> {
-    let (per_second, sale) = (sale.extra.admission.per_second?, sale.whole());
+    let per_second = sale.extra.admission.per_second?;
+    let sale = sale.whole();
     Some((
         draft.get::<Pace>(sale).map_or(Pace { sale, next_us: 0, line: sale }, |row| *row),
         per_second,

@@ -41,7 +41,8 @@ const FORGOTTEN_MAX: usize = 1_000;
 /// Returns whether the available units are reserved for a draw, or could serve an entry on the
 /// waitlist.
 pub(crate) fn is_spoken_for(draft: &mut Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> bool {
-    let (draw, fits) = (sale.and_then(|sale| draw::of(draft, sale)), size_max(draft, pool, sale));
+    let draw = sale.and_then(|sale| draw::of(draft, sale));
+    let fits = size_max(draft, pool, sale);
     let is_for_the_draw = |draw: Arc<Draw>| {
         draw.randomness.is_none()
             || places::has_fitting(draft, &draw, fits)
@@ -90,7 +91,8 @@ pub(crate) fn own(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<WaitlistEn
 pub(crate) fn keep_copy(draft: &mut Draft<'_>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
-            let (address, country) = (Some(saved.body.clone()), saved.country);
+            let address = Some(saved.body.clone());
+            let country = saved.country;
             draft.put(WaitlistEntry { address, country, saved_address: None, ..*entry });
         }
     }
@@ -175,7 +177,8 @@ fn finish(
             draft.delete::<ShortHoldEntry>(entry.id);
         }
     }
-    let (order, reason) = (end.ok(), end.err());
+    let order = end.ok();
+    let reason = end.err();
     let entry = draft.put(WaitlistEntry {
         address: None,
         country: None,

@@ -177,7 +177,9 @@ impl Row for WaitlistEntry {
     stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
-        let (id, ticket, waits) = (self.id, self.row.created.revision, self.is_waiting());
+        let id = self.id;
+        let ticket = self.row.created.revision;
+        let waits = self.is_waiting();
         rows.add::<WaitlistByCustomer>((self.customer, !waits, ticket, id));
         rows.add::<EntriesByPool>((self.pool, ticket, id));
         if waits {

@@ -80,7 +80,8 @@ impl Rule for WaitlistLower {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let (Self { id, quantity }, customer) = (*self, user(actor)?);
+        let Self { id, quantity } = *self;
+        let customer = user(actor)?;
         field::check().quantity("/quantity", quantity).refuse()?;
         let entry = draft.get::<WaitlistEntry>(id).filter(|entry| entry.customer == customer);
         let entry = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
@@ -130,7 +131,8 @@ impl Rule for WaitlistRemove {
 fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Result<Done, Refusal> {
     let WaitlistJoin { id, target, quantity, address, pass, salt } = command;
     let buyer = Buyer { id: customer, claim: pass.claim };
-    let (target, quantity) = (*target, *quantity);
+    let target = *target;
+    let quantity = *quantity;
     field::check().quantity("/quantity", quantity).refuse()?;
     require_fits(address.as_ref())?;
     let (product, sale) = create::target(draft, target)?;
@@ -159,7 +161,8 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     if let Some(entry) = own.iter().find(is_same) {
         return Err(Refusal::AlreadyWaiting { entry: entry.id });
     }
-    let (mut identities, mut access_code) = (Vec::new(), None);
+    let mut identities = Vec::new();
+    let mut access_code = None;
     if let Some(sale) = drawn_sale {
         identities = person::usages(draft, sale, buyer);
         require_one_chance(draft, sale, customer, &identities, collecting.is_some())?;

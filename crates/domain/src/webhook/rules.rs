@@ -52,7 +52,8 @@ impl Rule for WebhookCreate {
         }
         let known = draft.base().rows::<Webhook>(WebhookId::new(0), WEBHOOKS_MAX);
         field::require(known.len() < WEBHOOKS_MAX, "", "too_many")?;
-        let (row, now) = (RowStamp::default(), draft.now()); // The draft sets the stamps.
+        let row = RowStamp::default();
+        let now = draft.now(); // The draft sets the stamps.
         let webhook = draft.put(Webhook {
             id: self.id,
             url: self.url.clone(),
@@ -201,7 +202,8 @@ fn report(draft: &mut Draft<'_>, command: &WebhookReport) -> Result<Done, Refusa
     field::require(command.after >= before.after, "/after", "out_of_range")?;
     let now = draft.now();
     let has_success = command.deliveries.iter().any(|delivery| delivery.code.is_none());
-    let (mut failures, mut failing_since) = (before.failures, before.failing_since);
+    let mut failures = before.failures;
+    let mut failing_since = before.failing_since;
     if has_success {
         (failures, failing_since) = (0, None);
     }
@@ -237,7 +239,8 @@ fn report(draft: &mut Draft<'_>, command: &WebhookReport) -> Result<Done, Refusa
 /// Appends `more` to the delivery history, and keeps the newest `DELIVERIES_MAX` successes and as
 /// many failures. Frequent successes thus cannot push out failures.
 fn kept(before: &[Delivery], more: &[Delivery]) -> Vec<Delivery> {
-    let (mut succeeded, mut failed) = (0_usize, 0_usize);
+    let mut succeeded = 0_usize;
+    let mut failed = 0_usize;
     let newest = before.iter().chain(more).rev().filter(|delivery| {
         let count = if delivery.code.is_none() { &mut succeeded } else { &mut failed };
         *count = count.saturating_add(1);

@@ -48,7 +48,8 @@ fn a_customer_has_a_bounded_number_of_addresses() {
 #[test]
 fn a_body_is_as_long_as_a_sealed_value_may_be() {
     let mut shop = Shop::empty();
-    let (most, more) = (SEALED_BYTES_MAX, SEALED_BYTES_MAX + 1);
+    let most = SEALED_BYTES_MAX;
+    let more = SEALED_BYTES_MAX + 1;
     assert_eq!(shop.refused(customer(1), save(1, more)), too_long(""));
     shop.done(customer(1), save(1, most));
     assert_eq!(shop.refused(customer(1), change(1, 1, more, true)), too_long(""));
@@ -202,7 +203,8 @@ struct Model {
 
 impl Model {
     fn apply(&mut self, who: usize, operation: &Operation) -> &'static str {
-        let (saved, default) = (&mut self.saved[who], &mut self.default[who]);
+        let saved = &mut self.saved[who];
+        let default = &mut self.default[who];
         match *operation {
             Operation::Save { .. } if saved.len() == ADDRESSES_MAX => "address_limit",
             Operation::Save { id } if saved.contains(&id) => "id_in_use",
@@ -238,7 +240,8 @@ impl Model {
 fn there_is_one_default_after_any_sequence() {
     let config = Config { failure_persistence: None, ..Config::default() };
     let property = |operations: Vec<(u128, Operation)>| {
-        let (mut shop, mut model) = (Shop::empty(), Model::default());
+        let mut shop = Shop::empty();
+        let mut model = Model::default();
         for (who, operation) in operations {
             let action = match operation {
                 Operation::Save { id } => save(id, 3),

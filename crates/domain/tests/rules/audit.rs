@@ -33,7 +33,9 @@ fn staff_are_in_the_log_with_what_they_did_and_customers_are_not() {
     );
     let denied = shop.refused(SUPPORT, Action::ProductCreate(product_of(PRODUCT, 1)));
     assert_eq!(denied, Refusal::PermissionDenied);
-    let (product, sale, order) = (PRODUCT.to_string(), SALE.to_string(), oid(2).to_string());
+    let product = PRODUCT.to_string();
+    let sale = SALE.to_string();
+    let order = oid(2).to_string();
     assert_eq!(
         log(&shop),
         [
@@ -115,7 +117,8 @@ fn a_reveal_changes_nothing_but_the_log_and_says_why() {
 fn an_export_of_addresses_is_one_entry_that_says_which_and_why() {
     let mut shop = Shop::with_sale(3);
     let export = |orders: &str, bytes| {
-        let (orders, reason) = (orders.to_owned(), Sealed(vec![9; bytes]));
+        let orders = orders.to_owned();
+        let reason = Sealed(vec![9; bytes]);
         Action::AddressExport(AddressExport {
             orders,
             reason,

@@ -122,7 +122,9 @@ impl BankModel {
     /// Returns the actor and the action for a step, and how much money it brings to the bank if it
     /// is accepted.
     fn command(&self, step: Move, row: &Order) -> (Actor, Action, i64) {
-        let (id, order, buyer) = (row.id, row.id, customer(row.customer.get()));
+        let id = row.id;
+        let order = row.id;
+        let buyer = customer(row.customer.get());
         let transfer = |amount: i64, reinstate_as| {
             // Staff enter their statements in any order.
             let received_at =
@@ -243,9 +245,11 @@ impl BankModel {
     fn check(&self) -> Result<(), TestCaseError> {
         let memory = &self.shop.memory;
         let transactions = || memory.all::<Transaction>();
-        let (mut placed, mut kept) = (0, 0);
+        let mut placed = 0;
+        let mut kept = 0;
         for order in memory.orders() {
-            let (payment, revenue) = (&order.payment, refundable(order));
+            let payment = &order.payment;
+            let revenue = refundable(order);
             // A part payment is held until its order is paid or ends.
             let stays = revenue + payment.deposit();
             prop_assert_eq!(
@@ -314,7 +318,8 @@ impl BankModel {
 /// Checks that the items and the shipping, less a waiver, are what was paid, and so are the amounts
 /// at each tax rate.
 fn check_receipt(order: &Order) -> Result<(), TestCaseError> {
-    let (paid, shares) = (order.payment.captures[0].amount, order.paid_tax_shares());
+    let paid = order.payment.captures[0].amount;
+    let shares = order.paid_tax_shares();
     prop_assert_eq!(
         order.subtotal() + order.extra.shipping.amount - order.payment.waived(),
         paid,

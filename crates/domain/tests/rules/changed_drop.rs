@@ -66,7 +66,8 @@ pub(crate) type Step = (i64, u8, usize, u32, Operation);
 
 fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = Vec<Step>> {
     use Operation::*;
-    let (open, before) = (usize::from(is_open), usize::from(!is_open));
+    let open = usize::from(is_open);
+    let before = usize::from(!is_open);
     let weights = [
         (10 * open, Order),
         (24, Join),
@@ -131,8 +132,10 @@ pub(crate) fn sale_of_size(memory: &Memory, size: usize) -> SaleId {
 }
 
 pub(crate) fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
-    let (memory, (_, pick, size, quantity, operation)) = (&shop.memory, step);
-    let (buyer, target) = (customer(pick.into()), PoolId::Sale(sale_of_size(memory, size)));
+    let memory = &shop.memory;
+    let (_, pick, size, quantity, operation) = step;
+    let buyer = customer(pick.into());
+    let target = PoolId::Sale(sale_of_size(memory, size));
     let waiting: Vec<_> = memory.all::<WaitlistEntry>().filter(|it| it.is_waiting()).collect();
     let entry = waiting.get(usize::from(pick) % waiting.len().max(1));
     let address = Some(if pick == PEOPLE {
@@ -158,11 +161,13 @@ pub(crate) fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, A
 }
 
 pub(crate) fn about_order(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
-    let (memory, (_, pick, size, quantity, operation)) = (&shop.memory, step);
+    let memory = &shop.memory;
+    let (_, pick, size, quantity, operation) = step;
     let is_wanted = |it: &&Order| it.is_unshipped() != matches!(operation, Operation::Reinstate);
     let orders: Vec<_> = memory.orders().filter(is_wanted).collect();
     let order = orders.get(usize::from(pick) % orders.len().max(1))?;
-    let (id, from) = (order.id, order.lines[0].pool);
+    let id = order.id;
+    let from = order.lines[0].pool;
     Some(match operation {
         Operation::Pay => (Actor::Node, captured(id.get(), "cap", order.total)),
         Operation::Cancel => {
@@ -199,8 +204,10 @@ pub(crate) fn about_order(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor
 }
 
 pub(crate) fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) -> Option<Action> {
-    let (memory, sale) = (&shop.memory, shop.sale());
-    let (own, product) = (sale_of_size(memory, size), ProductId::new(SIZES[size]));
+    let memory = &shop.memory;
+    let sale = shop.sale();
+    let own = sale_of_size(memory, size);
+    let product = ProductId::new(SIZES[size]);
     let price = Some(won(PRICE * i64::from(quantity - 1)));
     let mut update = no_update(SALE, sale.row.version);
     let parent = memory.product(PRODUCT).unwrap();
@@ -242,7 +249,8 @@ pub(crate) fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) 
             Action::SaleVariantAdd(SaleVariantAdd { id: SALE, product, units: 2, price: None })
         }
         Operation::Withdraw => {
-            let (id, if_version) = (product, memory.product(product).unwrap().row.version);
+            let id = product;
+            let if_version = memory.product(product).unwrap().row.version;
             let discontinued = quantity == 1;
             Action::ProductSetStatus(ProductSetStatus { id, if_version, discontinued })
         }
@@ -275,7 +283,8 @@ pub(crate) fn by_node(shop: &Shop, (_, _, _, quantity, operation): Step) -> Acti
 
 /// What must hold in this drop after every command, beyond the invariants.
 fn require_kept_promises(before: &Memory, shop: &Shop) -> Verdict {
-    let (memory, sale) = (&shop.memory, shop.sale());
+    let memory = &shop.memory;
+    let sale = shop.sale();
     for entry in memory.all::<WaitlistEntry>() {
         let will_pass = [EntryEnd::AlreadyHolding, EntryEnd::TooManyPendingOrders];
         let is_lost = entry.reason.is_some_and(|it| will_pass.contains(&it))
@@ -305,7 +314,8 @@ fn everybody_is_told_whatever_staff_change_in_a_drop() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     let count = |what, times| *met.borrow_mut().entry(what).or_default() += times;
     let property = |(has_draw, early, late): (bool, Vec<Step>, Vec<Step>)| {
-        let (mut shop, mut witness) = (shop(has_draw), Witness::default());
+        let mut shop = shop(has_draw);
+        let mut witness = Witness::default();
         let steps = early.into_iter().chain([(0, 1, 0, 1, Operation::Open)]).chain(late);
         for (fresh, step) in (100..).zip(steps) {
             shop.now += step.0;

@@ -125,8 +125,10 @@ fn with_other_values_of_level_1() -> Vec<Action> {
 
 /// Commands of level 1, each with one field or value that came with level 2.
 fn with_values_of_level_2() -> Vec<Action> {
-    let (id, ships_from) = (oid(1), Some(Date::of(Millis::new(DAY))));
-    let (free, two_days) = (Some(won(0)), Some(2 * DAY));
+    let id = oid(1);
+    let ships_from = Some(Date::of(Millis::new(DAY)));
+    let free = Some(won(0));
+    let two_days = Some(2 * DAY);
     let product = |extra| Action::ProductCreate(ProductCreate { extra, ..product_of(PRODUCT, 1) });
     let update = |price, is_final_sale, ships_from| {
         let extra = ProductChanges { is_final_sale, ships_from, ..ProductChanges::default() };
@@ -134,7 +136,8 @@ fn with_values_of_level_2() -> Vec<Action> {
     };
     let settings = |settings| Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings });
     let lines = vec![RequestedLine { target: S, quantity: 1 }];
-    let (address, expected_total) = (Some(ShipTo::Later), None);
+    let address = Some(ShipTo::Later);
+    let expected_total = None;
     let order = OrderCreate {
         id,
         lines: lines.clone(),
@@ -142,7 +145,8 @@ fn with_values_of_level_2() -> Vec<Action> {
         expected_total,
         pass: Pass::default(),
     };
-    let (entry, country) = (WaitlistEntryId::new(1), CountryCode::new("DE"));
+    let entry = WaitlistEntryId::new(1);
+    let country = CountryCode::new("DE");
     vec![
         product(ProductExtra { is_final_sale: true, ships_from: None, ..ProductExtra::default() }),
         product(ProductExtra { is_final_sale: false, ships_from, ..ProductExtra::default() }),
@@ -226,8 +230,10 @@ fn tags_and_names_of_commands_are_unique() {
 
 #[test]
 fn every_command_survives_being_encoded() {
-    let (actions, of_level_3) = (of_each_kind(), samples::level_3_actions());
-    let (of_level_4, of_level_5) = (samples::level_4_actions(), samples::level_5_actions());
+    let actions = of_each_kind();
+    let of_level_3 = samples::level_3_actions();
+    let of_level_4 = samples::level_4_actions();
+    let of_level_5 = samples::level_5_actions();
     let known: BTreeSet<_> = actions
         .iter()
         .chain(&of_level_3)

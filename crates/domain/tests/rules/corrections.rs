@@ -112,7 +112,8 @@ impl Run {
         let order = orders.get(nth).copied().cloned();
         let id = order.as_ref().map_or(oid(1), |order| order.id);
         let owner = order.as_ref().map_or(customer(1), |order| customer(order.customer.get()));
-        let (buyer, later) = (customer(step.customer), Some(ShipTo::Later));
+        let buyer = customer(step.customer);
+        let later = Some(ShipTo::Later);
         match *correction {
             Correction::OrderLater { pool } => {
                 self.orders += 1;
@@ -129,7 +130,8 @@ impl Run {
             }
             Correction::JoinLater { pool } => {
                 self.places += 1;
-                let (id, target) = (WaitlistEntryId::new(self.places), POOLS[pool]);
+                let id = WaitlistEntryId::new(self.places);
+                let target = POOLS[pool];
                 (
                     buyer,
                     Action::WaitlistJoin(WaitlistJoin {

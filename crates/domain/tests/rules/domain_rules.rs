@@ -346,7 +346,8 @@ fn every_payment_report_takes_one_path() {
     provider.order(1, S, 1);
     outside.done(SUPPORT, paid_outside(1));
     provider.captured(1, "outside", PRICE);
-    let (by_staff, mut by_provider) = (outside.row(1), provider.row(1));
+    let by_staff = outside.row(1);
+    let mut by_provider = provider.row(1);
     by_provider.payment.captures[0].provider = None;
     // What staff record is also listed as a transfer, with its time.
     by_provider.payment.extra.balance.clone_from(&by_staff.payment.extra.balance);
@@ -453,7 +454,8 @@ fn returns_by_timer_fit_their_bound() {
         shop.memory.put(User { account: Some(account(1)), ..User::unknown(user) });
         let mut lines = Vec::new();
         for number in 1..=20 {
-            let (product, id) = (ProductId::new(number), SaleId::new(number));
+            let product = ProductId::new(number);
+            let id = SaleId::new(number);
             let mut create = product_of(product, 1);
             create.extra.is_final_sale = number <= final_lines;
             shop.done(STAFF, Action::ProductCreate(create));
@@ -626,7 +628,8 @@ fn early_refusal_does_not_wait_for_what_gives_nothing_to_the_sale() {
 #[test]
 fn early_refusal_takes_the_later_of_log_time_and_the_clock_but_closes_by_log_time() {
     let mut shop = Shop::with_product();
-    let (opens_at, closes_at) = (Millis::new(MINUTE), Some(Millis::new(2 * MINUTE)));
+    let opens_at = Millis::new(MINUTE);
+    let closes_at = Some(Millis::new(2 * MINUTE));
     shop.done(STAFF, Action::SaleCreate(SaleCreate { opens_at, closes_at, ..sale_of(SALE, 1) }));
     let ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let code = |shop: &Shop, log_time, clock: Option<i64>| {

@@ -27,7 +27,8 @@ fn shop_with(units: u64, admission: Admission) -> Shop {
 
 fn with_draw(mut shop: Shop, units: u64, admission: Admission) -> Shop {
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
-    let (opens_at, per_customer_limit) = (Millis::new(MINUTE), 3);
+    let opens_at = Millis::new(MINUTE);
+    let per_customer_limit = 3;
     let sale = SaleCreate { admission, opens_at, per_customer_limit, ..sale_of(SALE, units) };
     shop.done(STAFF, Action::SaleCreate(sale));
     shop
@@ -62,7 +63,8 @@ fn root_by_definition(leaves: &[Hash]) -> Hash {
 
 /// The check of section 2.1.3.2.
 fn root_by_proof(leaf: &Hash, mut index: u32, entries: u32, path: &[Hash]) -> Hash {
-    let (mut hash, mut last) = (tree::leaf_hash(leaf), entries - 1);
+    let mut hash = tree::leaf_hash(leaf);
+    let mut last = entries - 1;
     for sibling in path {
         if index % 2 == 1 || index == last {
             hash = tree::node_hash(sibling, &hash);
@@ -84,7 +86,8 @@ fn roots_and_proofs_follow_rfc_9162_at_every_size() {
     for entries in 1..=35 {
         assert_eq!(enters(&mut shop, entries.into(), 1), "done");
         let leaves: Vec<_> = shop.memory.all::<DrawLeaf>().map(|row| row.leaf).collect();
-        let (tree, root) = (tree_of(&shop.memory, SALE), root_by_definition(&leaves));
+        let tree = tree_of(&shop.memory, SALE);
+        let root = root_by_definition(&leaves);
         assert_eq!(tree.root(entries), Some(root));
         for (index, leaf) in (0..).zip(&leaves) {
             let path = tree.path(index, entries).unwrap();
@@ -212,7 +215,8 @@ fn the_variants_of_a_paced_sale_take_turns() {
         (ProductId::new(size), 3)
     });
     let admission = Admission { per_second: Some(1), ..fixture::local_draw() };
-    let (opens_at, variants) = (Millis::new(MINUTE), variants.to_vec());
+    let opens_at = Millis::new(MINUTE);
+    let variants = variants.to_vec();
     shop.done(
         STAFF,
         Action::SaleCreate(SaleCreate { admission, opens_at, variants, ..sale_of(SALE, 0) }),

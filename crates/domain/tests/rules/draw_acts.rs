@@ -106,7 +106,8 @@ impl Tried {
         let acts = |drop: &Drop| {
             drop.shop.memory.get::<DrawActs>(SALE).map(|it| it.acts.clone()).unwrap_or_default()
         };
-        let (before, warned) = (acts(drop).len(), warning(&drop.shop, ADMIN, action.clone()));
+        let before = acts(drop).len();
+        let warned = warning(&drop.shop, ADMIN, action.clone());
         self.0.insert(action.name());
         let name = format!("{action:?}");
         drop.shop.done(ADMIN, action);
@@ -191,7 +192,8 @@ impl Tried {
         self.is(drop, remove(1), "shown");
         self.is(drop, erase(2), "shown");
         self.with(drop, |it| block(&it.shop.memory, 3, true), "shown");
-        let (id, role) = (UserId::new(4), Some(Role::Support));
+        let id = UserId::new(4);
+        let role = Some(Role::Support);
         let if_version = drop.shop.memory.get::<User>(id).unwrap().row.version;
         self.is(
             drop,
@@ -203,7 +205,8 @@ impl Tried {
     /// Checks which staff commands count as interventions while the winners' orders are unpaid.
     fn while_winners_pay(&mut self) {
         let drop = &mut drawn();
-        let (first, second) = (drop.won(0), drop.won(1).id);
+        let first = drop.won(0);
+        let second = drop.won(1).id;
         let more = ExtensionLength::Add(DAY);
         self.is(
             drop,
@@ -251,7 +254,8 @@ impl Tried {
         let mut drop = collecting();
         drop.shop.done(ADMIN, shipping(&drop, "DE", won(0)));
         let drop = &mut drop.throw();
-        let (order, second) = (drop.won(0).id, drop.won(1).id);
+        let order = drop.won(0).id;
+        let second = drop.won(1).id;
         let part = TransferAdd {
             order,
             amount: 1,
@@ -320,7 +324,8 @@ impl Tried {
         );
 
         let (mut drop, id) = shipped();
-        let (buyer, back) = (customer(drop.order[0]), || Action::OrderReturn(OrderReturn { id }));
+        let buyer = customer(drop.order[0]);
+        let back = || Action::OrderReturn(OrderReturn { id });
         drop.shop.done(buyer, back());
         self.is(&mut drop, Action::ReturnReject(ReturnReject { id, reason: "worn".into() }), "");
         drop.shop.done(buyer, back());
@@ -350,7 +355,8 @@ fn every_command_of_staff_is_classified() {
     let mut drop = drawn();
     let name = "shop.example".to_owned();
     drop.shop.done(Actor::Node, Action::NameReport(NameReport::Created { name, has_www: false }));
-    let (name, default_url) = ("new.example".to_owned(), Some("https://new.example".to_owned()));
+    let name = "new.example".to_owned();
+    let default_url = Some("https://new.example".to_owned());
     let rename =
         NameChange { kind: firstcome_domain::shop_name::ChangeKind::Use, name, default_url };
     tried.is(&mut drop, Action::NameChange(rename), "");
@@ -379,7 +385,8 @@ fn every_command_of_staff_is_classified() {
 
     let mut drop = drawn();
     let order = drop.won(0);
-    let (id, customer_id) = (order.id, order.customer);
+    let id = order.id;
+    let customer_id = order.customer;
     drop.shop.pay(id.get());
     tried.is(&mut drop, Action::OrdersPack(OrdersPack { ids: vec![id] }), "");
     tried.is(&mut drop, Action::OrdersExport(OrdersExport { ids: vec![id] }), "");
@@ -423,7 +430,8 @@ fn a_pause_over_the_opening_and_units_that_come_only_after_the_order_is_known_ar
 
 #[test]
 fn shipping_rules_do_not_concern_tickets_and_acts_are_bounded() {
-    let (mut drop, mut tried) = (collecting(), Tried::default());
+    let mut drop = collecting();
+    let mut tried = Tried::default();
     tried.with(&mut drop, |it| product(it, |it| it.no_shipping = Some(true)), "item");
     let mut drop = drop.throw();
     tried.with(&mut drop, |it| shipping(it, "KR", won(900)), "");

@@ -47,7 +47,8 @@ fn steps(
 ) -> impl Strategy<Value = Vec<Step>> {
     use Act::*;
     use Operation::*;
-    let (open, staff) = (usize::from(is_open), usize::from(!is_honest));
+    let open = usize::from(is_open);
+    let staff = usize::from(!is_honest);
     let weights = [
         (if is_open { 6 } else { 40 }, Of(Join)),
         (2, Of(Leave)),
@@ -96,7 +97,8 @@ fn command(
     fresh: u128,
     (_, pick, size, quantity, act): Step,
 ) -> Option<(Actor, Action)> {
-    let (memory, person) = (&shop.memory, u128::from(pick));
+    let memory = &shop.memory;
+    let person = u128::from(pick);
     let sale = drop::sale_of_size(memory, size);
     let order = |status| {
         let orders: Vec<_> = memory.orders().filter(|it| it.status == status).collect();
@@ -187,7 +189,8 @@ impl Witness {
         let is_staff = [ADMIN, STAFF, SUPPORT].contains(&actor);
         for entry in now.all::<WaitlistEntry>() {
             if let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) {
-                let (entry, orders) = (entry.clone(), Vec::new());
+                let entry = entry.clone();
+                let orders = Vec::new();
                 let new = Entrant {
                     entry,
                     orders,
@@ -217,7 +220,8 @@ impl Witness {
             *self.scrapped.entry(key).or_default() += more;
         }
         for ((sale, _), it) in &mut self.entrants {
-            let (customer, waited) = (it.entry.customer, it.entry.is_waiting());
+            let customer = it.entry.customer;
+            let waited = it.entry.is_waiting();
             match now.get::<WaitlistEntry>(it.entry.id) {
                 Some(entry) => it.entry = (*entry).clone(),
                 None if waited => {
@@ -273,12 +277,14 @@ impl Witness {
     /// influencing a draw.
     fn see_steering(&mut self, before: &Memory, now: &Memory, is_staff: bool) {
         for draw in before.all::<Draw>().filter(|it| it.entries > 0) {
-            let (id, pool) = (draw.sale, PoolId::Sale(draw.sale));
+            let id = draw.sale;
+            let pool = PoolId::Sale(draw.sale);
             let [(old, was, had), (new, is, has)] = [before, now].map(|rows| {
                 let sale = rows.sale(id).unwrap();
                 (sale.clone(), rows.product(sale.product).unwrap(), rows.pool(pool).unwrap())
             });
-            let (waits, is_frozen) = (had.waiting > 0, now.get::<Draw>(id).unwrap().root.is_some());
+            let waits = had.waiting > 0;
+            let is_frozen = now.get::<Draw>(id).unwrap().root.is_some();
             let fee =
                 |rows: &Memory| rows.shop().profile.shipping.first().map_or(0, |it| it.fee.amount);
             let is_taken_back = |it: &Order| {
@@ -358,7 +364,8 @@ impl Witness {
 
     /// Checks a draw report against the history that the test has observed.
     fn recount(&mut self, now: &Memory, outcome: &DrawReport) -> Verdict {
-        let (sale, draw) = (outcome.sale, now.get::<Draw>(outcome.sale).unwrap());
+        let sale = outcome.sale;
+        let draw = now.get::<Draw>(outcome.sale).unwrap();
         prop_assert_eq!(outcome.reached(), draw.cursor);
         let shuffle = draw.shuffle();
         for place in 0..draw.cursor {
@@ -383,7 +390,8 @@ impl Witness {
 
     /// Whether units have just gone to somebody behind an entrant who had no part in losing them.
     fn sees_one_passed(&self, before: &Memory, now: &Memory, outcome: &DrawReport) -> bool {
-        let (sale, pool) = (outcome.sale, PoolId::Sale(outcome.sale));
+        let sale = outcome.sale;
+        let pool = PoolId::Sale(outcome.sale);
         let Some(shuffle) = now.get::<Draw>(sale).unwrap().shuffle() else { return false };
         let orders = now
             .orders()
@@ -422,7 +430,8 @@ fn the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant() 
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     let count = |what, times| *met.borrow_mut().entry(what).or_default() += times;
     let property = |(is_honest, early, late): (bool, Vec<Step>, Vec<Step>)| {
-        let (mut shop, mut witness) = (drop::shop(true), Witness::default());
+        let mut shop = drop::shop(true);
+        let mut witness = Witness::default();
         let steps = early.into_iter().chain([(0, 1, 0, 1, Act::Of(Operation::Open))]).chain(late);
         for (fresh, step) in (100..).zip(steps) {
             shop.now += step.0;
@@ -433,7 +442,8 @@ fn the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant() 
             for is_timer in [true, false] {
                 let asked = (!is_timer).then(|| command(&shop, fresh, step)).flatten();
                 let (actor, action) = asked.unwrap_or((Actor::Node, Action::Tick(Tick)));
-                let (before, warned) = (shop.memory.clone(), warning(&shop, actor, action.clone()));
+                let before = shop.memory.clone();
+                let warned = warning(&shop, actor, action.clone());
                 shop.ask(actor, action.clone());
                 let now = &shop.memory;
                 witness.see(&before, now, actor, &action);

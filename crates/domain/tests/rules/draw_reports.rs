@@ -58,7 +58,8 @@ pub(crate) const fn allot(allotment: Allotment, quantity: u64) -> Action {
 }
 
 fn draw_of(id: SaleId, units: u64, opens_at: i64) -> Action {
-    let (admission, opens_at) = (fixture::local_draw(), Millis::new(opens_at));
+    let admission = fixture::local_draw();
+    let opens_at = Millis::new(opens_at);
     Action::SaleCreate(SaleCreate {
         admission,
         opens_at,
@@ -244,7 +245,8 @@ fn canceling_refunding_or_failing_winners_shows() {
 #[test]
 fn units_that_are_taken_out_go_past_those_who_wait_and_later_draws_say_so() {
     let mut drop = Drop::paused(3, 4);
-    let (before, after) = (SaleId::new(2), SaleId::new(3));
+    let before = SaleId::new(2);
+    let after = SaleId::new(3);
     drop.honest(draw_of(before, 1, 2 * MINUTE));
     drop.wait(MINUTE);
     drop.warned(allot(Allotment::Down, 2), &["past_entrants"]);

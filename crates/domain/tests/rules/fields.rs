@@ -260,7 +260,8 @@ fn fields_of_refunds_and_corrections_are_bounded() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.pay(1);
-    let (id, whole) = (oid(1), OrderRefund::whole(oid(1)));
+    let id = oid(1);
+    let whole = OrderRefund::whole(oid(1));
     let of_amount = |amount, reason| {
         Action::OrderRefund(OrderRefund { amount: Some(amount), reason, ..whole.clone() })
     };

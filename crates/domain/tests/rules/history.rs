@@ -274,10 +274,8 @@ pub(crate) fn level_3_steps() -> impl Strategy<Value = Vec<Step>> {
             let steps = start.map(at_once).chain(terms).chain(before);
             // The last customer takes the units of the first sale, and the others wait for them.
             let crowd = (1..=4).rev().map(|customer| {
-                let (order, join) = (
-                    Operation::Order { lines: vec![(1, 2)] },
-                    Operation::Join { pool: 1, quantity: 2 },
-                );
+                let order = Operation::Order { lines: vec![(1, 2)] };
+                let join = Operation::Join { pool: 1, quantity: 2 };
                 Step { customer, ..at_once(if customer == 4 { order } else { join }) }
             });
             let steps =
@@ -311,7 +309,9 @@ pub(crate) fn level_4_steps() -> impl Strategy<Value = Vec<Step>> {
             let step = |operation| Step { wait_ms: 1, customer: 1, order: 0, key: None, operation };
             let accounts =
                 (1..=3).flat_map(|user| [Personal::next(user); Personal::STEPS_TO_SIGN_UP]);
-            let (is_second, is_free, wait_days) = (false, false, None);
+            let is_second = false;
+            let is_free = false;
+            let wait_days = None;
             let start = accounts.map(Operation::Account).chain([
                 Operation::Raise { is_new_cluster: false },
                 Operation::Plan(Plan::Raise),
@@ -357,7 +357,8 @@ pub(crate) struct Run {
 
 impl Run {
     pub(crate) fn new() -> Self {
-        let (memory, entries) = (Memory::new(), Vec::new());
+        let memory = Memory::new();
+        let entries = Vec::new();
         let mut run = Self { memory, entries, now: 0, orders: 0, places: 0, mails: 0 };
         run.staff(Action::ProductCreate(ProductCreate {
             waitlist: true,
@@ -460,7 +461,8 @@ impl Run {
             }
             Operation::Declined { is_final } => {
                 let attempt = self.memory.order(id).map_or(0, |order| order.payment.attempt);
-                let (code, is_final) = ("card_declined".into(), *is_final);
+                let code = "card_declined".into();
+                let is_final = *is_final;
                 (Actor::Node, said(id.get(), Settlement::Declined { attempt, code, is_final }))
             }
             Operation::Unknown => (Actor::Node, said(id.get(), Settlement::Unknown { attempt: 1 })),
@@ -485,12 +487,15 @@ impl Run {
                 }),
             ),
             Operation::Adjust { pool, adjustment, quantity } => {
-                let (pool, adjustment, quantity) = (POOLS[*pool], *adjustment, *quantity);
+                let pool = POOLS[*pool];
+                let adjustment = *adjustment;
+                let quantity = *quantity;
                 let ask = StockAdjust { pool, adjustment, quantity, note: None };
                 (STAFF, Action::StockAdjust(ask))
             }
             Operation::Allot { pool, allotment, quantity } => {
-                let (allotment, quantity) = (*allotment, *quantity);
+                let allotment = *allotment;
+                let quantity = *quantity;
                 let ask = SaleAllot { id: sale(*pool), allotment, quantity, note: None };
                 (STAFF, Action::SaleAllot(ask))
             }

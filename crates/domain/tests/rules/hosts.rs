@@ -33,7 +33,8 @@ fn acme(shop: &Shop) -> Acme {
 
 /// Builds the report that a certificate with this validity was issued.
 fn issued(begins_at: i64, expires_at: i64) -> Action {
-    let (begins_at, expires_at) = (Millis::new(begins_at), Millis::new(expires_at));
+    let begins_at = Millis::new(begins_at);
+    let expires_at = Millis::new(expires_at);
     let certificate =
         AcmeCertificate { begins_at, expires_at, ..host_rows().2.certificate.unwrap() };
     Action::AcmeReport(AcmeReport::Issued(certificate))
@@ -112,7 +113,8 @@ fn every_restore_drops_invitations_and_the_account_and_a_copy_its_connections_to
     for keeps_connections in [true, false] {
         let mut shop = Shop::empty();
         let set = |if_version| {
-            let (service, sealed) = (Service::Stripe, Sealed(vec![1; 60]));
+            let service = Service::Stripe;
+            let sealed = Sealed(vec![1; 60]);
             Action::ConnectionSet(ConnectionSet {
                 service,
                 if_version,

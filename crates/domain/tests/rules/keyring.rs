@@ -16,7 +16,8 @@ fn report(node: u64, versions: &[u32]) -> Action {
 }
 
 fn activate(number: u32, members: &[u64]) -> Action {
-    let (members, keys) = (members.to_vec(), wrapped_by(number));
+    let members = members.to_vec();
+    let keys = wrapped_by(number);
     Action::MasterVersionActivate(MasterVersionActivate { number, members, keys })
 }
 

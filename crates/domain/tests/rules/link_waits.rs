@@ -45,7 +45,8 @@ fn the_deadline_moves_by_the_wait_up_to_the_limit() {
     {
         let (mut shop, pay_by) = asked_after(asks, limit * MINUTE);
         wait(&mut shop, waits);
-        let (reference, total) = ("1".to_owned(), Some(shop.row(1).total));
+        let reference = "1".to_owned();
+        let total = Some(shop.row(1).total);
         let seen = ExternalOrderState {
             state: LinkState::Open,
             reference,

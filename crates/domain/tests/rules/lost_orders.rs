@@ -47,7 +47,9 @@ fn shop_with_lost_number() -> (Shop, OrderNumber) {
 }
 
 fn transfer(shop: &Shop, id: u128) -> Action {
-    let (order, amount, reinstate_as) = (oid(id), shop.row(id).total, None);
+    let order = oid(id);
+    let amount = shop.row(id).total;
+    let reinstate_as = None;
     Action::TransferAdd(TransferAdd {
         order,
         amount,
@@ -236,7 +238,8 @@ fn a_mistaken_order_is_either_replaced_or_reinstated_but_not_both() {
 
 #[test]
 fn only_an_admin_of_a_restored_shop_enters_a_lost_order() {
-    let (mut shop, lost) = (Shop::with_sale(3), || lost_order(1, 1, &[(S, 1)]));
+    let mut shop = Shop::with_sale(3);
+    let lost = || lost_order(1, 1, &[(S, 1)]);
     assert_eq!(shop.code(ADMIN, lost()), "invalid_field");
     restore(&mut shop);
     for actor in [customer(1), STAFF, SUPPORT] {

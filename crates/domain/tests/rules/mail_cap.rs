@@ -81,7 +81,8 @@ fn expiry_counts_but_money_and_the_acts_of_staff_are_always_mailed() {
     }
     assert_eq!(buyer.mails() - before, 2);
     assert_eq!(buyer.cancelled(3, STAFF), 3);
-    let (before, id) = (buyer.mails(), buyer.order());
+    let before = buyer.mails();
+    let id = buyer.order();
     buyer.shop.pay(id);
     buyer.shop.done(buyer.actor, Action::OrderCancel(OrderCancel { id: oid(id) }));
     assert_eq!(buyer.mails() - before, 2, "the payment and its refund");

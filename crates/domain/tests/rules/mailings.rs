@@ -95,7 +95,8 @@ fn set_limit(shop: &mut Shop, limit: u32) {
 
 #[test]
 fn a_message_takes_bounded_steps_and_waits_for_the_outbox() {
-    let (mut shop, id) = (crowd(100, 1_200), MessageId::new(1));
+    let mut shop = crowd(100, 1_200);
+    let id = MessageId::new(1);
     // A buyer with two orders is one person.
     quickly(&mut shop, customer(1), order_of(5_000, &[(P, 1)]));
     quickly(&mut shop, STAFF, message(1, P, Audience::All));
@@ -149,7 +150,8 @@ fn the_quota_of_a_day_is_shared_by_all_mailings_and_comes_back() {
 
 #[test]
 fn a_newer_notice_replaces_the_mails_of_one_that_is_not_sent() {
-    let (mut shop, id) = (crowd(0, 100), Content::Terms.notice_id(S));
+    let mut shop = crowd(0, 100);
+    let id = Content::Terms.notice_id(S);
     set_limit(&mut shop, 2);
     assert!(step(&mut shop, id, None).is_sending());
     set_limit(&mut shop, 3);
@@ -163,8 +165,8 @@ fn a_fee_that_goes_back_up_reaches_those_who_were_told_of_the_lower_one() {
     let mut shop = crowd(0, 100);
     let set_fee = |shop: &mut Shop, fee| {
         let shipping = vec![ShippingRule { countries: vec![None], fee: won(fee), free_from: None }];
-        let (if_version, profile) =
-            (shop.memory.shop().row.version, Profile { shipping, ..Profile::default() });
+        let if_version = shop.memory.shop().row.version;
+        let profile = Profile { shipping, ..Profile::default() };
         shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version, profile }));
     };
     set_fee(&mut shop, 500);
@@ -178,7 +180,8 @@ fn a_fee_that_goes_back_up_reaches_those_who_were_told_of_the_lower_one() {
 
 #[test]
 fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_person_once() {
-    let (mut shop, id) = (crowd(200, 600), Content::CalledOff(String::new()).notice_id(S));
+    let mut shop = crowd(200, 600);
+    let id = Content::CalledOff(String::new()).notice_id(S);
     for number in 1..=150 {
         quickly(&mut shop, Actor::Node, captured(number, "cap", PRICE));
     }
@@ -208,7 +211,8 @@ fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_pe
 
 #[test]
 fn a_message_that_is_stopped_sends_no_more() {
-    let (mut shop, id) = (Shop::with_sale(3), MessageId::new(1));
+    let mut shop = Shop::with_sale(3);
+    let id = MessageId::new(1);
     for number in 1..=3 {
         shop.sign_up(number);
         shop.order(number.into(), S, 1);

@@ -84,14 +84,16 @@ impl Run {
         match *mixed {
             Mixed::Raise => (ADMIN, raise_to(4)),
             Mixed::Offer { withdrawal } => {
-                let (shop, payment_instructions) = (self.memory.shop(), Some("IBAN".into()));
+                let shop = self.memory.shop();
+                let payment_instructions = Some("IBAN".into());
                 let profile = Profile { withdrawal, payment_instructions, ..shop.profile.clone() };
                 (ADMIN, Action::ShopUpdate(ShopUpdate { if_version: shop.row.version, profile }))
             }
             Mixed::Transfer { off, accept_difference, late, hours_ago } => {
                 let received_at =
                     hours_ago.map(|hours| Millis::new((self.now - hours * 60 * MINUTE).max(0)));
-                let (reference, amount) = (None, Some((total + off).max(1)));
+                let reference = None;
+                let amount = Some((total + off).max(1));
                 let transfer = TransferRecord {
                     order: id,
                     reference,
@@ -104,11 +106,13 @@ impl Run {
             }
             Mixed::Labels => {
                 let extra = AddressExportExtra { labels: Some(LabelScope::default()) };
-                let (orders, reason) = ("all".into(), Sealed(vec![9; 40]));
+                let orders = "all".into();
+                let reason = Sealed(vec![9; 40]);
                 (ADMIN, Action::AddressExport(AddressExport { orders, reason, extra }))
             }
             Mixed::Withdraw { line } => {
-                let (name, lines) = (Sealed(vec![9; 40]), line.map(one).into_iter().collect());
+                let name = Sealed(vec![9; 40]);
+                let lines = line.map(one).into_iter().collect();
                 (customer(owner), Action::OrderWithdraw(OrderWithdraw { id, name, lines }))
             }
             Mixed::Decide { accept, shipped } => {

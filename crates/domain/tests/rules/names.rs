@@ -42,7 +42,9 @@ fn names(shop: &Shop) -> Vec<String> {
 }
 
 fn certificate(name: &str) -> AcmeCertificate {
-    let (name, begins_at, expires_at) = (name.into(), Millis::new(0), Millis::new(90 * DAY));
+    let name = name.into();
+    let begins_at = Millis::new(0);
+    let expires_at = Millis::new(90 * DAY);
     AcmeCertificate { name, begins_at, expires_at, ..host_rows().2.certificate.unwrap() }
 }
 

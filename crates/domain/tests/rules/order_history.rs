@@ -141,7 +141,8 @@ impl Seen {
 
     /// Applies a move. If it stands for an action, checks that it was listed exactly if it is accepted.
     fn try_against_actions(&mut self, history: &mut History, chosen: &Move, context: &str) -> Step {
-        let (Command { actor, action, .. }, memory) = (&chosen.command, &history.memory);
+        let Command { actor, action, .. } = &chosen.command;
+        let memory = &history.memory;
         let order = chosen.order.and_then(|id| memory.order(id)).filter(|_| *actor != Actor::Node);
         // A due timer would change the order together with the command.
         let order = order.filter(|_| memory.next_due().is_none_or(|at| history.now < at));

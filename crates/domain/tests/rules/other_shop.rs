@@ -88,7 +88,9 @@ impl Pair {
             it.is_flagged |= call == LinkCall::Flag;
             it.state
         });
-        let (reference, number, total) = (String::new(), Some("1".into()), Some(order.total));
+        let reference = String::new();
+        let number = Some("1".into());
+        let total = Some(order.total);
         let seen = ExternalOrderState { state, reference, number, total, shop: None };
         let url = (call == LinkCall::Open).then(|| Sealed(vec![1; 40]));
         self.answers.push(LinkReport { order: oid(id), link, call, seen, url });
@@ -115,7 +117,8 @@ impl Pair {
         match step {
             Move::Order => {}
             Move::Click => {
-                let (order, provider) = (oid(id), Provider::External);
+                let order = oid(id);
+                let provider = Provider::External;
                 let select = PaymentSelect { order, provider, two_phase: false, reference: None };
                 self.shop.ask(customer(id), Action::PaymentSelect(select));
             }
@@ -128,7 +131,8 @@ impl Pair {
             }
             Move::Cancel => drop(self.shop.cancel(id)),
             Move::Readdress => {
-                let (owner, address) = (customer(id), ShipTo::Sent(Sealed(vec![8; 40])));
+                let owner = customer(id);
+                let address = ShipTo::Sent(Sealed(vec![8; 40]));
                 let customer = owner.user().unwrap();
                 let set = OrderAddressSet { id: oid(id), customer, address, previous: None };
                 self.shop.ask(owner, Action::OrderAddressSet(set));

@@ -68,7 +68,8 @@ impl Pair {
         let mut shop = Shop::with_sale(UNITS);
         let settings = shop.memory.settings();
         let update = SettingsUpdate { if_version: settings.row.version, settings };
-        let (is_checkout_external, external_transfer_ms) = (true, Some(30 * MINUTE));
+        let is_checkout_external = true;
+        let external_transfer_ms = Some(30 * MINUTE);
         let extra = SettingsExtra {
             is_checkout_external,
             external_transfer_ms,
@@ -133,7 +134,8 @@ impl Pair {
             return self.place(customer(next), order_of(next, &[(S, 1)]));
         }
         let order = self.shop.row(self.orders.saturating_sub(back).max(1));
-        let (id, owner) = (order.id, customer(order.customer.get()));
+        let id = order.id;
+        let owner = customer(order.customer.get());
         match step {
             Move::Order => {}
             Move::Click => {

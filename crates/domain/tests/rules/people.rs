@@ -92,7 +92,8 @@ pub(crate) fn acting(memory: &Memory, number: u128) -> Actor {
 
 pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor, Action) {
     let Personal { user, pick, .. } = operation;
-    let (id, session) = (UserId::new(user.into()), sid(user, pick));
+    let id = UserId::new(user.into());
+    let session = sid(user, pick);
     let row = memory.get::<User>(id);
     let if_version = row.as_ref().map_or(0, |row| row.row.version) + u64::from(pick == 2);
     let password_version = row.as_ref().and_then(|row| row.account.as_ref());
@@ -111,14 +112,17 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
                 What::Send => CodePurpose::SignUp,
                 _ => CodePurpose::PasswordReset,
             };
-            let (email, mac, effect) = (email(user), [user; 32], EffectId::new(fresh));
+            let email = email(user);
+            let mac = [user; 32];
+            let effect = EffectId::new(fresh);
             let letter = Sealed(vec![user; 40]);
             let ask = EmailCodeRequest { purpose, email, mac, effect, letter };
             (Actor::Anyone, Action::EmailCodeRequest(ask))
         }
         What::Confirm => (Actor::Anyone, confirm_code(user, secret, user)),
         What::SignUp => {
-            let (account, proof) = (account(user), [secret; 32]);
+            let account = account(user);
+            let proof = [secret; 32];
             let ask = UserSignUp {
                 terms_version: None,
                 id,
@@ -213,7 +217,8 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
 fn next(memory: &Memory, user: u8) -> What {
     let id = UserId::new(user.into());
     let key = EmailCode::key_of((CodePurpose::SignUp, email(user)));
-    let (code, issued) = (memory.get::<EmailCode>(key), memory.get::<IssuedCodes>(key));
+    let code = memory.get::<EmailCode>(key);
+    let issued = memory.get::<IssuedCodes>(key);
     let has_live = |now| issued.iter().flat_map(|row| &row.codes).any(|code| code.is_live(now));
     let is_known = memory.get::<User>(id).is_some();
     match code {

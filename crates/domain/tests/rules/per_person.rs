@@ -90,7 +90,8 @@ fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_when_that_ends() 
 #[test]
 fn a_use_serves_the_owner_of_its_entry_and_no_reinstatement_beside_it() {
     let mut shop = shop_with(MINUTE, Admission::default());
-    let (id, admission) = (SaleId::new(2), Admission { needs_code: true, ..Admission::default() });
+    let id = SaleId::new(2);
+    let admission = Admission { needs_code: true, ..Admission::default() };
     let sale = SaleCreate { admission, per_customer_limit: 3, waitlist: true, ..sale_of(id, 2) };
     shop.done(STAFF, Action::SaleCreate(sale));
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(id, 1)));

@@ -122,7 +122,9 @@ const TEXT: [&str; 6] = ["String", "str", "char", "u8", "OsString", "PathBuf"];
 
 /// The fields of all types with `#[derive(Serialize)]` or in `optional_fields!` that can hold any text.
 fn plain_fields(code: &str) -> Vec<String> {
-    let (mut found, mut is_stored, mut is_inside) = (Vec::new(), false, false);
+    let mut found = Vec::new();
+    let mut is_stored = false;
+    let mut is_inside = false;
     for line in code.lines() {
         let text = line.split("//").next().unwrap().trim_matches(' ');
         if line.starts_with("#[derive(") {

@@ -298,7 +298,8 @@ fn event_never_precedes_its_order() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask(customer(1), order_of(1, &[(S, 1)]));
     let place = |table| decision.changes.iter().position(|change| change.table == table).unwrap();
-    let (order, facts) = (place(Order::TABLE), place(Journal::TABLE));
+    let order = place(Order::TABLE);
+    let facts = place(Journal::TABLE);
     assert!(!entry(&decision.changes).unwrap().events.is_empty());
     assert!(order < facts, "one transaction, and the row first even inside it");
     assert_eq!(shop.code(customer(2), order_of(2, &[(S, 1)])), "sold_out");

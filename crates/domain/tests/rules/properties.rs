@@ -61,7 +61,8 @@ pub(crate) fn try_each(
 
 /// Whether the asker is kept out, whatever they ask.
 fn is_kept_out(outcome: &Outcome) -> bool {
-    let (closed, blocked) = (Refusal::SessionClosed, Refusal::UserBlocked);
+    let closed = Refusal::SessionClosed;
+    let blocked = Refusal::UserBlocked;
     [closed, blocked].map(Outcome::Refused).contains(outcome)
 }
 
@@ -286,7 +287,8 @@ fn summary(order: &Order) -> Result<Summary, TestCaseError> {
         kept += capture.amount - back;
     }
     let sold = |line: &Line| if order.status.is_sold() { line.units_left().into() } else { 0 };
-    let (status, due) = (order.status, order.due_at.map(Millis::get));
+    let status = order.status;
+    let due = order.due_at.map(Millis::get);
     Ok(Summary { status, due, sold: order.lines.iter().map(sold).collect(), kept })
 }
 
@@ -430,7 +432,8 @@ fn mixed_orders_transfers_and_withdrawals_agree_with_a_naive_model() {
 fn nothing_changes_for_a_buyer_in_silence() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     try_each(prop_oneof![2 => level_3_steps(), 1 => level_4_steps()], |steps| {
-        let (mut run, mut witness) = (Run::new(), Witness::default());
+        let mut run = Run::new();
+        let mut witness = Witness::default();
         for step in steps {
             let before = run.memory.clone();
             run.step(step);

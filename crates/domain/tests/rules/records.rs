@@ -26,7 +26,8 @@ use crate::told::finish_mailings;
 /// Returns what a call-off made of the units that a paid order had of its sale.
 fn fate(before: &Order, after: &Order, sale: PoolId) -> Option<&'static str> {
     let position = before.lines.iter().position(|line| line.pool == sale)?;
-    let (old, new) = (&before.lines[position], &after.lines[position]);
+    let old = &before.lines[position];
+    let new = &after.lines[position];
     let price = old.unit_price.amount * i64::from(old.units_left());
     if new.units_left() == 0 || !after.status.is_sold() {
         let is_mixed = before.status != Status::Paid;
@@ -65,7 +66,8 @@ fn a_call_off_reaches_every_paid_unit() {
             if count % 5 > 0 || run.memory.level() < Level::FOURTH {
                 continue;
             }
-            let (mut memory, sale) = (run.memory.clone(), S);
+            let mut memory = run.memory.clone();
+            let sale = S;
             let command = |actor, action| Command::new(actor, action);
             memory.step(&command(Actor::Node, Action::Tick(Tick)), Millis::new(run.now));
             let before = memory.clone();
@@ -101,7 +103,8 @@ fn a_call_off_reaches_every_paid_unit() {
 fn transactions_add_up_to_the_revenue_of_each_day() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     try_each(level_4_steps(), |steps| {
-        let (mut run, mut raised_at) = (Run::new(), Millis::new(0));
+        let mut run = Run::new();
+        let mut raised_at = Millis::new(0);
         for step in steps {
             run.step(step);
             if matches!(step, Step { operation: Operation::Mixed(Mixed::Raise), .. }) {

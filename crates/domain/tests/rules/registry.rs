@@ -73,7 +73,8 @@ fn one_of_each() -> Memory {
     shop.done(customer(84), join(1, PoolId::Sale(SaleId::new(3)), 1));
     shop.done(customer(85), join(2, PoolId::Sale(SaleId::new(3)), 1));
     shop.done(customer(85), leave(2));
-    let (id, target) = (WaitlistEntryId::new(7), PoolId::Sale(SaleId::new(3)));
+    let id = WaitlistEntryId::new(7);
+    let target = PoolId::Sale(SaleId::new(3));
     let address = Some(ShipTo::Sent(Sealed(vec![1])));
     shop.done(
         customer(87),
@@ -103,7 +104,8 @@ fn one_of_each() -> Memory {
     let extra = ProductExtra { sku: Some("RUN".into()), images, ..ProductExtra::default() };
     let named = ProductCreate { extra, ..fixture::product(ProductId::new(77), 0) };
     shop.done(ADMIN, Action::ProductCreate(named));
-    let (drawn, limit_by) = (SaleId::new(4), Some(LimitBy { mailbox: false, claim: true }));
+    let drawn = SaleId::new(4);
+    let limit_by = Some(LimitBy { mailbox: false, claim: true });
     let admission = Admission { limit_by, ..fixture::local_draw() };
     let sale = SaleCreate { admission, opens_at: Millis::new(1), ..sale_of(drawn, 1) };
     shop.done(STAFF, Action::SaleCreate(sale));
@@ -191,9 +193,12 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     let mut order = shop.row(82);
     order.lines[0].extra.is_from_exchange = true;
     (order.extra.is_reopened, order.extra.is_label_outdated) = (true, true);
-    let (memory, until) = (&mut shop.memory, Millis::new(1));
+    let memory = &mut shop.memory;
+    let until = Millis::new(1);
     memory.put(order);
-    let (mailing, user, since) = (MessageId::new(1), UserId::new(1), Revision::new(1));
+    let mailing = MessageId::new(1);
+    let user = UserId::new(1);
+    let since = Revision::new(1);
     memory.put(Recipient { mailing, user, since });
     memory.put(MailingQuota::default());
     memory.put(SettingsExtra::default());

@@ -225,7 +225,8 @@ proptest! {
     ) {
         let mut shop = shop_of(4, scheduled(Admission::default()));
         book(&mut shop, 1);
-        let (mut booked, mut mailed) = (BTreeSet::from([1]), BTreeSet::new());
+        let mut booked = BTreeSet::from([1]);
+        let mut mailed = BTreeSet::new();
         for (kind, buyer, number) in steps {
             match kind {
                 0 | 1 => {

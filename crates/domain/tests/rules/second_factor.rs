@@ -67,7 +67,8 @@ fn begin_setup(user: UserId) -> Action {
 }
 
 fn confirm(code: CheckedCode, session: u8) -> Action {
-    let (recovery_codes, session) = (vec![[1; 32], [2; 32]], Some(SessionId::new(session.into())));
+    let recovery_codes = vec![[1; 32], [2; 32]];
+    let session = Some(SessionId::new(session.into()));
     Action::SecondFactorConfirm(SecondFactorConfirm { user: ANN, code, recovery_codes, session })
 }
 
@@ -138,7 +139,8 @@ fn each_code_opens_one_session() {
     assert_eq!(log_in(&mut shop, 3, recovery(1)), "done");
     assert_eq!(log_in(&mut shop, 4, recovery(1)), INVALID);
 
-    let (code, recovery_codes) = (app(&shop, 13), vec![[3; 32]]);
+    let code = app(&shop, 13);
+    let recovery_codes = vec![[3; 32]];
     let renew = SecondFactorRenew { user: ANN, password_version: 1, code, recovery_codes };
     shop.done(own(1), Action::SecondFactorRenew(renew));
     assert_eq!(log_in(&mut shop, 4, recovery(2)), INVALID, "replaced");
@@ -198,8 +200,11 @@ fn an_admin_resets_the_factor_of_someone_else() {
 #[test]
 fn a_mandatory_factor_holds_back_later_logins_only() {
     let mut shop = with_ann();
-    let (key, scopes) = (ApiKeyId::new(1), Scopes::default().with(Permission::SettingsWrite));
-    let (name, secret, networks) = ("tool".into(), [5; 32], Vec::new());
+    let key = ApiKeyId::new(1);
+    let scopes = Scopes::default().with(Permission::SettingsWrite);
+    let name = "tool".into();
+    let secret = [5; 32];
+    let networks = Vec::new();
     let create = ApiKeyCreate { id: key, owner: ANN, name, secret, scopes, networks, life_ms: DAY };
     shop.done(ADMIN, Action::ApiKeyCreate(create));
     let program = Actor::ApiKey { owner: ANN, key, role: Role::Admin, scopes };

@@ -182,7 +182,8 @@ pub(crate) fn save(id: u128, sevens: usize) -> Action {
 }
 
 pub(crate) fn change(id: u128, if_version: u64, sevens: usize, make_default: bool) -> Action {
-    let (id, body) = (AddressId::new(id), Sealed(vec![7; sevens]));
+    let id = AddressId::new(id);
+    let body = Sealed(vec![7; sevens]);
     Action::AddressUpdate(AddressUpdate { id, if_version, body, make_default, country: None })
 }
 
@@ -224,12 +225,15 @@ pub(crate) fn send_code(purpose: CodePurpose, number: u8, mac: u8) -> Action {
 }
 
 pub(crate) fn confirm_code(number: u8, mac: u8, proof: u8) -> Action {
-    let (email, mac, proof) = (email(number), [mac; 32], [proof; 32]);
+    let email = email(number);
+    let mac = [mac; 32];
+    let proof = [proof; 32];
     Action::EmailCodeConfirm(EmailCodeConfirm { email, mac, proof })
 }
 
 pub(crate) fn open_session(session: u8, number: u8, password_version: u32) -> Action {
-    let (id, user) = (SessionId::new(session.into()), UserId::new(number.into()));
+    let id = SessionId::new(session.into());
+    let user = UserId::new(number.into());
     Action::SessionOpen(SessionOpen {
         id,
         user,
@@ -256,8 +260,11 @@ pub(crate) fn product_of(id: ProductId, stock: u64) -> ProductCreate {
 
 /// A size of the product; its id is the size.
 pub(crate) fn variant_of(size: u128, stock: u64) -> Action {
-    let (id, options) = (ProductId::new(size), [("Size".to_owned(), size.to_string())].into());
-    let (sku, price, extra) = (None, None, VariantCreateExtra::default());
+    let id = ProductId::new(size);
+    let options = [("Size".to_owned(), size.to_string())].into();
+    let sku = None;
+    let price = None;
+    let extra = VariantCreateExtra::default();
     Action::VariantCreate(VariantCreate { id, parent: PRODUCT, options, sku, price, stock, extra })
 }
 
@@ -317,7 +324,9 @@ pub(crate) fn call_off(id: SaleId) -> Action {
 }
 
 pub(crate) fn message(id: u128, target: PoolId, to: Audience) -> Action {
-    let (id, subject, text) = (MessageId::new(id), "Late".into(), "We are sorry.".into());
+    let id = MessageId::new(id);
+    let subject = "Late".into();
+    let text = "We are sorry.".into();
     Action::MessageSend(MessageSend { id, target, to, subject, text })
 }
 

@@ -133,7 +133,8 @@ fn a_turn_from_a_waitlist_lasts_a_day() {
 #[test]
 fn every_entry_of_a_draw_has_the_full_time_and_a_blocked_winner_counts_as_removed() {
     let mut shop = shop_with(SettingsExtra::default());
-    let (opens_at, admission) = (Millis::new(MINUTE), fixture::local_draw());
+    let opens_at = Millis::new(MINUTE);
+    let admission = fixture::local_draw();
     shop.done(
         STAFF,
         Action::SaleCreate(SaleCreate { opens_at, admission, waitlist: true, ..sale_of(SALE, 1) }),

@@ -20,7 +20,8 @@ fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
     shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     shop.sign_up(1);
     for number in [1, 2] {
-        let (effect, letter) = (EffectId::new(100 + u128::from(number)), Sealed(vec![1; 40]));
+        let effect = EffectId::new(100 + u128::from(number));
+        let letter = Sealed(vec![1; 40]);
         let code = code_of(number, 7);
         let extra = SignInExtra::default();
         let request = SignInRequest { email: email(number), code, effect, letter, extra };

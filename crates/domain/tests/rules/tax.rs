@@ -98,7 +98,8 @@ fn expected(goods: Goods, country: usize) -> i64 {
     for (price, rate, quantity) in &goods[..2] {
         *gross.entry(own.unwrap_or(*rate)).or_default() += price * i64::from(*quantity);
     }
-    let (weights, shipped) = (gross.clone(), gross.values().sum::<i64>());
+    let weights = gross.clone();
+    let shipped = gross.values().sum::<i64>();
     let mut parts = BTreeMap::<u16, i64>::new();
     for _ in 0..fee {
         let owed =
@@ -123,7 +124,8 @@ fn refund_taxes(order: &Order) -> Vec<i64> {
 }
 
 fn action(order: &Order, act: Act) -> Option<Action> {
-    let (id, whole) = (order.id, OrderRefund::whole(order.id));
+    let id = order.id;
+    let whole = OrderRefund::whole(order.id);
     Some(match act {
         Act::Move(country) => Action::OrderAddressSet(OrderAddressSet {
             id,

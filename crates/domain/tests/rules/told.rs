@@ -48,7 +48,8 @@ impl Witness {
         let entries = entries.map(|it| (it.customer, it.id.get(), of_entry(before, after, it)));
         let orders = before.orders().map(|it| (it.customer, it.id.get(), of_order(after, it)));
         let has_account = |id| after.get::<User>(id).is_some_and(|it| it.account.is_some());
-        let (since, mut new) = (after.last().revision, Vec::new());
+        let since = after.last().revision;
+        let mut new = Vec::new();
         for (user, subject, what) in entries.chain(orders) {
             let Some(what) = what.filter(|_| has_account(user)) else { continue };
             if actor.user() != Some(user) {

@@ -61,7 +61,8 @@ fn case() -> impl Strategy<Value = Case> {
         1 => Just([None; 4]),
         9 => prop::array::uniform4(weighted(0.6, 0..3_usize)),
     ];
-    let (items, rules) = (prop::collection::vec(item, 1..=4), prop::array::uniform3(rule));
+    let items = prop::collection::vec(item, 1..=4);
+    let rules = prop::array::uniform3(rule);
     (items, rules, named_by, weighted(0.8, rate()), 0..WORLD).prop_map(
         |(items, rules, named_by, rate, country)| Case { items, rules, named_by, rate, country },
     )
@@ -81,7 +82,8 @@ fn product_id(at: usize) -> ProductId {
 
 /// The tax in a gross amount: the quotient, and one more if the remainder is at least a half.
 fn tax_in(gross: i64, rate: u16) -> i64 {
-    let (scaled, divisor) = (gross * i64::from(rate), 10_000 + i64::from(rate));
+    let scaled = gross * i64::from(rate);
+    let divisor = 10_000 + i64::from(rate);
     scaled / divisor + i64::from(2 * (scaled % divisor) >= divisor)
 }
 
@@ -144,7 +146,8 @@ impl Case {
     }
 
     fn order(&self, address: ShipTo) -> Action {
-        let (lines, address) = (self.lines(), Some(address));
+        let lines = self.lines();
+        let address = Some(address);
         Action::OrderCreate(OrderCreate {
             id: oid(1),
             lines,
@@ -189,7 +192,8 @@ fn the_fee_follows_the_address_until_the_order_is_paid() {
         shop.done(customer(1), case.order(ShipTo::Later));
         case.is_priced(&shop.row(1), 0)?;
         let move_to = |shop: &mut Shop, country| {
-            let (owner, address) = (shop.row(1).customer, address_in(country));
+            let owner = shop.row(1).customer;
+            let address = address_in(country);
             let set = OrderAddressSet { id: oid(1), customer: owner, address, previous: None };
             shop.code(customer(1), Action::OrderAddressSet(set))
         };
@@ -227,7 +231,8 @@ enum Ending {
 fn a_whole_refund_includes_the_fee_and_one_of_some_units_does_not() {
     let property = |(case, is_partial_first, ending): (Case, bool, Ending)| {
         let Some(fee) = case.fee(case.country) else { return Ok(()) };
-        let (mut shop, id) = (case.shop(), oid(1));
+        let mut shop = case.shop();
+        let id = oid(1);
         shop.done(customer(1), case.order(address_in(case.country)));
         shop.pay(1);
         let given_back =

@@ -88,7 +88,8 @@ fn with_user_at(level: Level) -> Shop {
 
 /// Reports that the mail of `send_code` with this MAC has left.
 fn sent(shop: &mut Shop, mac: u8) {
-    let (id, attempt) = (EffectId::new(mac.into()), Attempt::Sent(Millis::new(shop.now)));
+    let id = EffectId::new(mac.into());
+    let attempt = Attempt::Sent(Millis::new(shop.now));
     shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
 }
 
@@ -279,7 +280,8 @@ fn a_first_address_comes_with_the_account() {
     let sign_up = |bytes: usize| {
         let address =
             AddressAdd { id: AddressId::new(3), body: Sealed(vec![7; bytes]), country: None };
-        let (account, address) = (account(1), Some(address));
+        let account = account(1);
+        let address = Some(address);
         Action::UserSignUp(UserSignUp {
             terms_version: None,
             id: uid(1),
@@ -391,8 +393,10 @@ fn a_lost_refresh_is_repeated_for_five_minutes_while_its_successor_is_unused() {
 
 /// Asks for code `mac` at address `number`.
 fn ask_to_move(number: u8, mac: u8, password_version: u32) -> Action {
-    let (effect, letter) = (EffectId::new(mac.into()), Sealed(vec![mac; 40]));
-    let (email, mac) = (email(number), [mac; 32]);
+    let effect = EffectId::new(mac.into());
+    let letter = Sealed(vec![mac; 40]);
+    let email = email(number);
+    let mac = [mac; 32];
     Action::EmailChangeRequest(EmailChangeRequest { password_version, email, mac, effect, letter })
 }
 
@@ -411,7 +415,8 @@ fn move_to(number: u8, mac: u8, if_version: u64) -> Action {
 
 #[test]
 fn a_code_for_a_new_address_needs_the_password_that_was_checked() {
-    let (mut shop, me) = (with_user(), in_session(1, 1));
+    let mut shop = with_user();
+    let me = in_session(1, 1);
     assert_eq!(shop.refused(me, ask_to_move(2, 5, 2)), Refusal::LoginRefused);
     assert_eq!(
         shop.code(Actor::Anyone, send_code(CodePurpose::EmailChange, 2, 5)),
@@ -429,7 +434,8 @@ fn a_code_for_a_new_address_needs_the_password_that_was_checked() {
 
 #[test]
 fn a_change_of_address_voids_what_was_sent_to_either_address() {
-    let (mut shop, me) = (with_user(), in_session(1, 1));
+    let mut shop = with_user();
+    let me = in_session(1, 1);
     // An earlier owner of the new address has a reset link, and somebody a proof for a sign-up.
     join(&mut shop, 2);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 2, 6));
@@ -631,7 +637,8 @@ fn a_login_stores_a_new_hash_of_the_same_password() {
     let mut shop = with_user();
     let ask = |session, version, bytes| {
         let rehashed = Some(Sealed(vec![7; bytes]));
-        let (id, user) = (sid(session), uid(1));
+        let id = sid(session);
+        let user = uid(1);
         Action::SessionOpen(SessionOpen {
             id,
             user,
@@ -753,7 +760,8 @@ fn a_user_without_a_row_can_be_blocked() {
 fn last_admin_kept() {
     let mut shop = Shop::empty();
     let bootstrap = |number| {
-        let (id, account) = (uid(number), account(number));
+        let id = uid(number);
+        let account = account(number);
         Action::AdminBootstrap(AdminBootstrap { id, data_key: data_key(9), account, mailbox: None })
     };
     assert_eq!(shop.refused(STAFF, bootstrap(1)), Refusal::PermissionDenied);
@@ -847,7 +855,8 @@ fn newcomer(number: u8, key: u8, external: Option<u8>) -> NewCustomer {
 fn the_first_order_of_a_shops_own_user_leaves_their_key_and_name_behind() {
     let mut shop = Shop::with_sale(2);
     let ask = |shop: &mut Shop, id, newcomer| {
-        let (newcomer, action) = (Some(Box::new(newcomer)), order_of(id, &[(P, 1)]));
+        let newcomer = Some(Box::new(newcomer));
+        let action = order_of(id, &[(P, 1)]);
         shop.propose(&Command {
             actor: customer(7),
             receipt: None,
@@ -876,7 +885,8 @@ fn the_first_order_of_a_shops_own_user_leaves_their_key_and_name_behind() {
 #[test]
 fn erasing_a_shops_own_user_drops_their_key_and_name() {
     let mut shop = Shop::with_product();
-    let (newcomer, action) = (Some(Box::new(newcomer(7, 1, Some(2)))), save(1, 3));
+    let newcomer = Some(Box::new(newcomer(7, 1, Some(2))));
+    let action = save(1, 3);
     shop.propose(&Command {
         actor: customer(7),
         receipt: None,
@@ -951,7 +961,8 @@ fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
 fn a_failed_code_keeps_its_content_until_it_expires() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
-    let (id, attempt) = (EffectId::new(5), Attempt::Failed { code: "smtp_refused".into() });
+    let id = EffectId::new(5);
+    let attempt = Attempt::Failed { code: "smtp_refused".into() };
     shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
     let mut has_content_at = |now| {
         shop.now = now;

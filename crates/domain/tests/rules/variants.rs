@@ -125,7 +125,8 @@ impl Run {
     fn command(&mut self, number: u8, operation: &Operation) -> Option<(Actor, Action)> {
         use Status::{Confirmed, Expired, Paid, PaymentPending};
         self.next_id += 1;
-        let (buyer, new) = (customer(1 + u128::from(number % 4)), self.next_id);
+        let buyer = customer(1 + u128::from(number % 4));
+        let new = self.next_id;
         Some(match operation {
             Operation::Order(lines) => {
                 let lines: Vec<_> = lines.iter().map(|it| (self.sizes[it.0], it.1)).collect();
@@ -168,7 +169,8 @@ impl Run {
                 )
             }
             Operation::Extend => {
-                let (target, more) = (ExtensionTarget::Sale(SALE), ExtensionLength::Add(MINUTE));
+                let target = ExtensionTarget::Sale(SALE);
+                let more = ExtensionLength::Add(MINUTE);
                 (STAFF, Action::OrderExtend(OrderExtend { target, more }))
             }
             Operation::Pause => (STAFF, pause(SALE)),
@@ -194,7 +196,8 @@ impl Run {
     ) -> Verdict {
         self.shop.now += wait_ms;
         let Some((actor, action)) = self.command(*number, operation) else { return Ok(()) };
-        let (name, limit_before) = (action.name(), self.limit);
+        let name = action.name();
+        let limit_before = self.limit;
         let code = self.shop.code(actor, action);
         seen.insert(format!("{name} {code}"));
         let before = self.orders.clone();
@@ -212,8 +215,8 @@ impl Run {
         }
         for order in self.orders.values().filter(|order| !before.contains_key(&order.id)) {
             // What is due is done before a command that lowers the limit.
-            let (limit, (units, unpaid)) =
-                (self.limit.max(limit_before), self.usage(order.customer));
+            let limit = self.limit.max(limit_before);
+            let (units, unpaid) = self.usage(order.customer);
             prop_assert!(units <= limit && unpaid <= 1, "{} units, {} unpaid", units, unpaid);
             seen.extend((order.source == Source::Waitlist).then(|| "promotion".to_owned()));
             seen.extend((order.lines.len() > 1).then(|| "several sizes".to_owned()));

@@ -55,7 +55,8 @@ fn attempt(offset: u32, code: Option<&str>) -> Delivery {
 /// What the leader reports that went on from the rows as they are.
 fn round(shop: &Shop, deliveries: Vec<Delivery>, end: RoundEnd) -> WebhookReport {
     let progress = progress(shop);
-    let (if_version, after) = (progress.row.version, progress.after);
+    let if_version = progress.row.version;
+    let after = progress.after;
     WebhookReport { id: HOOK, if_version, after, missed_until: None, deliveries, end }
 }
 
@@ -68,7 +69,8 @@ fn fail(shop: &mut Shop) {
 #[test]
 fn a_webhook_begins_with_what_happens_after_it_was_made() {
     let shop = shop();
-    let (row, progress) = (webhook(&shop), progress(&shop));
+    let row = webhook(&shop);
+    let progress = progress(&shop);
     assert_eq!(progress.after, EventPosition::end_of(row.row.created.revision));
     assert_eq!((row.disabled, progress.failures, progress.missed), (None, 0, None));
     assert!(row.wants("order.paid") && !row.wants("order.created"));

@@ -32,8 +32,8 @@ pub(super) fn scrub(bytes: &mut [u8]) {
 fn exif(tiff: &mut [u8]) -> Option<()> {
     let is_big_endian = tiff[0] == b'M';
     let number = |at: usize, width: usize| {
-        let (bytes, add) =
-            (tiff.get(at..)?.get(..width)?.iter(), |sum, it: &u8| sum << 8 | usize::from(*it));
+        let bytes = tiff.get(at..)?.get(..width)?.iter();
+        let add = |sum, it: &u8| sum << 8 | usize::from(*it);
         Some(if is_big_endian { bytes.fold(0, add) } else { bytes.rfold(0, add) })
     };
     // A directory is a count, entries of 12 bytes, and the offset of the next one.
@@ -46,7 +46,8 @@ fn exif(tiff: &mut [u8]) -> Option<()> {
     // An entry is a tag, a type, a count, and the value or else its offset.
     let values = gps.clone().step_by(12).filter_map(|at| {
         let width = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8].get(number(at + 2, 2)?)?;
-        let (size, offset) = (number(at + 4, 4)?.saturating_mul(*width), number(at + 8, 4)?);
+        let size = number(at + 4, 4)?.saturating_mul(*width);
+        let offset = number(at + 8, 4)?;
         (size > 4).then_some((offset, size.min(VALUE_BYTES_MAX)))
     });
     for (offset, size) in values.chain([(gps.start - 2, gps.len() + 2)]).collect::<Vec<_>>() {

@@ -65,11 +65,14 @@ fn webp(file: &mut [u8]) {
 /// is truncated. Each chunk is a length, a type, the data and a checksum.
 fn png(file: &[u8]) -> Option<Vec<u8>> {
     let (signature, mut rest) = file.split_at_checked(8)?;
-    let (mut clean, mut budget) = (signature.to_vec(), INFLATED_BYTES_MAX);
+    let mut clean = signature.to_vec();
+    let mut budget = INFLATED_BYTES_MAX;
     loop {
         let length = u32::from_be_bytes(*rest.first_chunk()?) as usize;
         let (chunk, next) = rest.split_at_checked(length.checked_add(12)?)?;
-        let (kind, data, start) = (&chunk[4..8], &chunk[8..8 + length], clean.len());
+        let kind = &chunk[4..8];
+        let data = &chunk[8..8 + length];
+        let start = clean.len();
         clean.extend_from_slice(chunk);
         match kind {
             b"eXIf" | b"exIf" => {
@@ -100,7 +103,8 @@ fn png(file: &[u8]) -> Option<Vec<u8>> {
 /// up, any compressed chunk counts as having coordinates.
 fn has_location(kind: &[u8], data: &[u8], budget: &mut u64) -> bool {
     let mut parts = data.splitn(2, |byte| *byte == 0);
-    let (keyword, rest) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let keyword = parts.next().unwrap_or_default();
+    let rest = parts.next().unwrap_or_default();
     let packed = match (kind, rest) {
         (b"zTXt", [_, packed @ ..]) => Some(packed),
         (b"iTXt", [1, _, named @ ..]) => named.splitn(3, |byte| *byte == 0).nth(2),

@@ -76,7 +76,8 @@ impl FromStr for Price {
     fn from_str(text: &str) -> Result<Self, PriceError> {
         let text = blank::fold(text);
         let (before, numeral, after) = numeral::split(&text)?;
-        let (first, last) = (Sign::read(before)?, Sign::read(after)?);
+        let first = Sign::read(before)?;
+        let last = Sign::read(after)?;
         let has_symbol = |sign: Option<&Sign>| sign.is_some_and(|it| it.symbol.is_some());
         let style = match (has_symbol(first.as_ref()), has_symbol(last.as_ref())) {
             (true, _) if before.ends_with(' ') => Style::SpacedPrefix,

@@ -57,7 +57,9 @@ pub(super) fn check(file: &[u8]) -> Result<(), Cause> {
     let workbook = workbook.rsplit('/').next().filter(|name| is_plain(name));
     let workbook = workbook.ok_or(Cause::Damaged)?;
     let copied = [parts("styles.xml"), parts(workbook), parts(&format!("{workbook}.rels"))];
-    let (mut sheets, mut styles, mut longest) = (0, 0, 0);
+    let mut sheets = 0;
+    let mut styles = 0;
+    let mut longest = 0;
     each_tag(&mut archive, &copied.concat(), |tag| {
         match tag.local_name().as_ref() {
             "sheet" => sheets += 1,

@@ -126,7 +126,8 @@ impl<'a> Rows<'a> {
         let open = self.after_spaces(self.at);
         if self.byte(open) == b'"' {
             let close = self.closing_quote(open + 1).ok_or(Cause::UnclosedQuote)?;
-            let (inner, end) = (&self.text[open + 1..close], self.after_spaces(close + 1));
+            let inner = &self.text[open + 1..close];
+            let end = self.after_spaces(close + 1);
             if self.ends_cell(end) {
                 self.at = end;
 

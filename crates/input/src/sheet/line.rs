@@ -88,7 +88,8 @@ impl Line {
 
     /// Adds a cell to the right of the others.
     pub(super) fn push(&mut self, cell: &Cell<'_>, text: &str) {
-        let (place, is_number) = (cell.place, cell.kind == Kind::Number);
+        let place = cell.place;
+        let is_number = cell.kind == Kind::Number;
         let begin = self.text.len();
         self.text.push_str(text);
         self.spans.push(Span {

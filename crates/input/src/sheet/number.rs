@@ -93,7 +93,8 @@ fn decimal(value: f64) -> String {
 /// Splits the first section of an Excel number format into its digit placeholders and its literal
 /// text.
 fn split(format: &str) -> (String, String) {
-    let (mut pattern, mut literal) = (String::new(), String::new());
+    let mut pattern = String::new();
+    let mut literal = String::new();
     let mut chars = format.chars();
     while let Some(c) = chars.next() {
         match c {

@@ -213,9 +213,12 @@ impl<'l> Search<'l> {
     /// Matches a candidate header row against the layout at `index`. Returns `None` if the user
     /// mapped a title to a column that this layout lacks.
     fn fit(&self, row: &Row<'_>, titles: &[Title], index: usize) -> Option<Fit> {
-        let (layout, meanings) = (*self.layouts.get(index)?, self.meanings.get(index)?);
+        let layout = *self.layouts.get(index)?;
+        let meanings = self.meanings.get(index)?;
         let mut header = Header { number: row.number, width: row.width, ..Header::default() };
-        let (mut claims, mut unknown, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut claims = Vec::new();
+        let mut unknown = Vec::new();
+        let mut known = BTreeSet::new();
         let mut absent = self.mapped.clone();
         for &Title { place, text: ref title, ref key, ref label, ref folded } in titles {
             header.titles.insert(place, label.clone());
@@ -242,7 +245,8 @@ impl<'l> Search<'l> {
             claims.extend(meaning.map(|(column, rank)| Claim { column, rank, place, title }));
         }
         claims.sort_by_key(|it| (it.column.name, it.rank, it.place));
-        let (mut doubled, mut rivals) = (Vec::new(), Vec::new());
+        let mut doubled = Vec::new();
+        let mut rivals = Vec::new();
         for claims in claims.chunk_by(|one, other| one.column.name == other.column.name) {
             let (best, others) = claims.split_first()?;
             let Column { name, several, .. } = *best.column;

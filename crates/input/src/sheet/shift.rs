@@ -22,7 +22,8 @@ pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> O
     let numbers = || header.places_of(Holds::Numbers);
     // Stops at a cell that is not a number: from there on, the shift has another cause.
     numbers().take_while(|place| text(*place).is_none_or(is_amount)).find_map(|place| {
-        let (left, right) = (bare(place)?.trim_start(), bare(place + 1)?.trim_end());
+        let left = bare(place)?.trim_start();
+        let right = bare(place + 1)?.trim_end();
         let lead = left.len() - left.trim_end_matches(is_digit).len();
         let rest = right.trim_start_matches(is_digit);
         let digits = right.len() - rest.len();

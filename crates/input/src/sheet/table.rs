@@ -50,7 +50,9 @@ pub(super) fn read<'a>(
         return Err(faults);
     }
     let header = Arc::new(fit.header);
-    let (mut lines, mut lost, mut size) = (Vec::new(), Vec::new(), Size::default());
+    let mut lines = Vec::new();
+    let mut lost = Vec::new();
+    let mut size = Size::default();
     for row in rows {
         let mut row = match row.and_then(|row| size.add(row, &header)) {
             Ok(row) => row,
@@ -154,7 +156,8 @@ fn disagreement(
 ) -> Option<Fault> {
     let text = |place| row.at(place).map_or("", |cell| blank::trim(&cell.text));
     let &(column, one, other) = rivals.iter().find(|(column, one, other)| {
-        let (one, other) = (text(*one), text(*other));
+        let one = text(*one);
+        let other = text(*other);
         // Shops write 0 for a price that is not set.
         other.contains(|c: char| c.is_ascii_digit() && (c != '0' || *column != "price"))
             && one.trim_end_matches(".00") != other.trim_end_matches(".00")

@@ -121,7 +121,8 @@ impl<'a, 'f> Rows<'a, 'f> {
             self.cells.next_cell_with_style_id().map_err(|_| damaged())?
         {
             let (line, place) = cell.get_position();
-            let (line, place) = (line as usize + 1, place as usize);
+            let line = line as usize + 1;
+            let place = place as usize;
             self.count += 1;
             if self.count > STYLED_CELLS_MAX {
                 return Err(Fault::of_line(line, Cause::TooManyCells));

@@ -36,7 +36,8 @@ pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
     if text.is_ascii() {
         return None;
     }
-    let (mut before, mut is_nonsense) = (' ', false);
+    let mut before = ' ';
+    let mut is_nonsense = false;
     for c in text.chars() {
         let is_mixed = c.is_ascii() != before.is_ascii();
         if c > '\u{23f}' || (is_mixed && (c.is_ascii_alphabetic() || before.is_ascii_alphabetic()))
@@ -53,7 +54,8 @@ pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
 /// least balance its rare syllables and foreign characters.
 fn is_plausible(text: &str) -> bool {
     let is_frequent: &[bool] = &IS_FREQUENT;
-    let (mut score, mut before) = (0_i64, ' ');
+    let mut score = 0_i64;
+    let mut before = ' ';
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
         if !c.is_ascii() {

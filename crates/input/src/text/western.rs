@@ -32,7 +32,8 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
 }
 
 fn is_plausible(text: &str) -> bool {
-    let (mut good, mut odd) = (0, 0);
+    let mut good = 0;
+    let mut odd = 0;
     let words = text.split(|c: char| c.is_ascii() && !c.is_ascii_alphanumeric());
     for word in words.filter(|word| !word.is_ascii()) {
         if word.split(|c| !is_letter(c)).all(is_spelled_well) && are_symbols_in_place(word) {
@@ -82,7 +83,8 @@ fn is_spelled_well(letters: &str) -> bool {
 /// Checks that no accented capital follows a small letter, and no accented small letter follows two
 /// capitals.
 fn has_usual_case(letters: &str) -> bool {
-    let (mut before, mut capitals) = (' ', 0);
+    let mut before = ' ';
+    let mut capitals = 0;
     letters.chars().all(|c| {
         let is_odd = if c.is_uppercase() {
             before.is_lowercase() && before != 'ß'

@@ -32,9 +32,12 @@ impl Form {
     /// those that suggest the other byte order or a single-byte encoding.
     pub(super) fn is_likely(self, bytes: &[u8]) -> bool {
         let is_text = |unit: u32| matches!(unit, 0x09 | 0x0a | 0x0d | 0x1a | 0x20..=0x7e);
-        let (mut all, mut ascii, mut against) = (0_usize, 0, 0);
+        let mut all = 0_usize;
+        let mut ascii = 0;
+        let mut against = 0;
         for unit in self.units(bytes).take(SAMPLE_UNITS) {
-            let (high, low) = (unit >> 8, unit & 0xff);
+            let high = unit >> 8;
+            let low = unit & 0xff;
             all += 1;
             if is_text(unit) {
                 ascii += 1;

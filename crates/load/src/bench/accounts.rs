@@ -36,7 +36,8 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
     let post = Post::json(op::create_bench_account::OPERATION.path, &json!({ "address": address }));
     let style = ProgressStyle::with_template("accounts {wide_bar} {pos} of {len}")?;
     let bar = ProgressBar::new(count).with_style(style);
-    let (begun, accounts) = (Cell::new(0), RefCell::new(Vec::new()));
+    let begun = Cell::new(0);
+    let accounts = RefCell::new(Vec::new());
     let mut nodes = Nodes::with_failover(&target.addresses);
     if let Some(tls) = target.tls() {
         nodes.tls = Some(Arc::new(tls.config(true)?).into());

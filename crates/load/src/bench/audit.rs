@@ -44,7 +44,10 @@ pub(super) async fn run(
 ) -> anyhow::Result<Audit> {
     let admin = target.admin(0)?;
     let deadline = Instant::now() + READ_BACK_LIMIT;
-    let (mut sold, mut held, mut orders_checked, mut per_buyer_max) = (0, 0, 0, 0);
+    let mut sold = 0;
+    let mut held = 0;
+    let mut orders_checked = 0;
+    let mut per_buyer_max = 0;
     for sale_id in sales {
         let stock = op::get_sale_stock(sale_id).linearizable();
         let stock = requests::read(&admin, stock).await?.numbers.unwrap_or_default();
@@ -91,7 +94,8 @@ async fn read_back(
 ) -> anyhow::Result<(u64, u64)> {
     let admin = target.admin(0)?;
     let mut per_buyer = PerBuyer::default();
-    let (mut checked, mut cursor) = (0, None);
+    let mut checked = 0;
+    let mut cursor = None;
     while Instant::now() < deadline {
         let orders = op::list_all_orders().query("sale_id", sale_id).local();
         let page = requests::read(&admin, orders.page(100, cursor)).await?;

@@ -84,7 +84,8 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     });
     catalogue::create(&target, plan.products).await?;
     // The audit counts by whole sale, and orders name the sale of a variant.
-    let (mut sales, mut offers) = (Vec::new(), Vec::new());
+    let mut sales = Vec::new();
+    let mut offers = Vec::new();
     for _ in 0..plan.sales {
         let sale = open_sale(plan, &target).await?;
         if sale.variants.is_empty() {

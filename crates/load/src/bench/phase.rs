@@ -120,7 +120,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
     let post = Post::new(address, &load.path, body);
     // Each real buyer's address takes the place of the one in the body; ids have one length.
     let address_behind = body.find(AddressId::PREFIX).map(|at| body.len() - at);
-    let (mut request, mut key) = (Vec::new(), Vec::new());
+    let mut request = Vec::new();
+    let mut key = Vec::new();
     let mut open: Option<Connection> = None;
     while let Some((number, due)) = shared.due().await {
         let kept = open.take().filter(Connection::is_open);
@@ -211,7 +212,8 @@ impl Shared {
     /// Counts a response under `label`. If `now` is in the measured period after the warm-up, also
     /// counts it for that period and returns `true`.
     fn count(&self, label: &str, now: Instant) -> bool {
-        let (begin, mut measured) = (self.start + self.load.warmup, self.measured.borrow_mut());
+        let begin = self.start + self.load.warmup;
+        let mut measured = self.measured.borrow_mut();
         let is_counted = now >= begin && now < begin + self.load.measured;
         if is_counted {
             count(&mut measured.counted, label);

@@ -33,7 +33,8 @@ impl Readers {
     /// Starts `per_node` connections to each node.
     pub(super) fn start(target: &Target, per_node: usize, what: &Beside) -> Self {
         let (stop, stopped) = oneshot::channel();
-        let (addresses, what) = (target.addresses.clone(), what.clone());
+        let addresses = target.addresses.clone();
+        let what = what.clone();
         let token = target.keys.mint(fresh_user(), Role::Customer, TOKEN_SECONDS);
         let thread = tokio::task::spawn_blocking(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -41,7 +42,8 @@ impl Readers {
             let started = Instant::now();
             let local = LocalSet::new();
             for address in addresses.iter().flat_map(|node| std::iter::repeat_n(node, per_node)) {
-                let (address, reads) = (address.clone(), Rc::clone(&reads));
+                let address = address.clone();
+                let reads = Rc::clone(&reads);
                 match &what {
                     Beside::Read(path) => {
                         local.spawn_local(connection(address, path.clone(), reads));

@@ -79,7 +79,8 @@ pub(super) fn print(
                 beside.what.name()
             ));
         }
-        let (rate, purchases) = (rate(round), &round.purchases);
+        let rate = rate(round);
+        let purchases = &round.purchases;
         text.push_str(&format!("{wanted:<10} {rate:>9.0} /s   {}\n", purchases.latencies()));
         if let Some(paid) = paid(round) {
             text.push_str(&format!("{PAID:<10} {paid:>9.0} /s\n"));

@@ -44,7 +44,8 @@ async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
     let arrival = started + sale.arrivals * share / all.max(1);
     sleep_until(arrival.into()).await;
     let deadline = arrival + PATIENCE;
-    let (user, order) = (sale.user(at), purchase::place_order(&sale.id));
+    let user = sale.user(at);
+    let order = purchase::place_order(&sale.id);
     for attempt in 0_u32.. {
         // A refusal is remembered under its key, so each attempt has its own.
         let key = new_key();

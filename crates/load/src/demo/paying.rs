@@ -19,7 +19,8 @@ const ATTEMPTS: u64 = 3;
 /// until the order fails, or leaves it unpaid. Counts the outcome in the sale's tally. An
 /// unexpected response, or none by `deadline`, is recorded as a violation.
 pub(super) async fn settle(sale: &Sale, buyer: usize, order: &OrderBody, deadline: Instant) {
-    let (user, intent) = (sale.user(buyer), sale.intent(buyer));
+    let user = sale.user(buyer);
+    let intent = sale.intent(buyer);
     let settled = match intent {
         Intent::Pay => pay(user, order, deadline).await,
         Intent::BeDeclined => be_declined(user, order, deadline).await,

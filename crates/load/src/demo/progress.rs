@@ -46,7 +46,9 @@ impl Bars {
         let style = ProgressStyle::with_template("{prefix:>10} {pos:>7} {wide_bar}")?;
         let bar =
             |name| all.add(ProgressBar::new(units).with_style(style.clone()).with_prefix(name));
-        let (sold, held, available) = (bar("sold"), bar("held"), bar("available"));
+        let sold = bar("sold");
+        let held = bar("held");
+        let available = bar("available");
         let line = ProgressStyle::with_template("{prefix:>10} {wide_msg}")?;
         let line = all.add(ProgressBar::new(1).with_style(line).with_prefix("answers"));
         Ok(Self { all, sold, held, available, line })
@@ -115,7 +117,8 @@ pub(super) async fn show(
         Display::Lines => LINE,
         Display::Nowhere => return,
     };
-    let (mut before, mut at) = (0, Instant::now());
+    let mut before = 0;
+    let mut at = Instant::now();
     let mut last = SaleStatus { available: units, ..SaleStatus::default() };
     for turn in 0.. {
         let closed = sale.closed_within(pause).await;

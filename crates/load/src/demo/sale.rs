@@ -130,7 +130,8 @@ impl Sale {
     /// Records an order that a buyer got from the waitlist, and returns the buyer's index. `None` if
     /// the order is already recorded, or its customer is unknown.
     pub(super) fn promote(&self, order: &OrderBody) -> Option<usize> {
-        let (id, customer) = (order.id.clone(), order.customer_id.clone());
+        let id = order.id.clone();
+        let customer = order.customer_id.clone();
         let buyer = *self.places.get(&customer)?;
         let mut tally = self.tally.borrow_mut();
         if tally.acknowledged.contains_key(&id) {
@@ -156,7 +157,8 @@ impl Sale {
 
     /// Waits for this many purchases, or until all buyers are done.
     pub(super) async fn wait_for_purchases(&self, count: u64) {
-        let (mut purchases, mut closed) = (self.purchases.subscribe(), self.closed.subscribe());
+        let mut purchases = self.purchases.subscribe();
+        let mut closed = self.closed.subscribe();
         tokio::select! {
             _ = purchases.wait_for(|now| *now >= count) => {}
             _ = closed.wait_for(|closed| *closed) => {}
@@ -171,7 +173,8 @@ impl Sale {
     /// Waits for the first purchase that was requested after the leader was killed, and returns
     /// when it was acknowledged. `None` if the sale ends without one.
     pub(super) async fn first_after_kill(&self) -> Option<Instant> {
-        let (mut first, mut closed) = (self.first_after_kill.subscribe(), self.closed.subscribe());
+        let mut first = self.first_after_kill.subscribe();
+        let mut closed = self.closed.subscribe();
         tokio::select! {
             _ = first.wait_for(Option::is_some) => {}
             _ = closed.wait_for(|closed| *closed) => {}

@@ -128,7 +128,9 @@ fn compare(
     broken(max_units > 1, format!("a buyer has {max_units} units; the limit is 1"));
     let in_orders: u64 = orders.values().map(|order| order.units).sum();
     for node in &nodes {
-        let (name, taken, sum) = (&node.node, node.taken(), node.total());
+        let name = &node.node;
+        let taken = node.taken();
+        let sum = node.total();
         broken(
             sum != plan.units,
             format!("{name}: {sum} units in total, but {} were stocked", plan.units),

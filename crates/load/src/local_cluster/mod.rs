@@ -190,7 +190,8 @@ impl LocalCluster {
 
     /// Starts the next node, if [`add_node`] has added one. Returns its name.
     pub fn start_added(&mut self) -> anyhow::Result<Option<String>> {
-        let (at, root) = (self.nodes.len(), self.config.parent().unwrap_or(Path::new("")));
+        let at = self.nodes.len();
+        let root = self.config.parent().unwrap_or(Path::new(""));
         let number = u16::try_from(at + 1)?;
         let (name, [api_port, _]) = added::node(number);
         if !added::settings_of(root, &name).exists() {
@@ -239,7 +240,8 @@ impl LocalCluster {
 
     /// Creates a CA and node certificates in `root`, and configures nodes and clients to use them.
     fn certify(&mut self, root: &Path) -> anyhow::Result<()> {
-        let (ca, hosts) = (authority::init(root, 365)?.cert, &["127.0.0.1".to_owned()]);
+        let ca = authority::init(root, 365)?.cert;
+        let hosts = &["127.0.0.1".to_owned()];
         for (id, node) in (1..).zip(&mut self.nodes) {
             let own = authority::issue(root, Holder::Node { id, hosts }, 365)?;
             let files = [

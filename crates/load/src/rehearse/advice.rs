@@ -160,8 +160,10 @@ fn machine(stage: Stage) -> Finding {
 
 impl Service<'_> {
     fn diagnose(&self, summary: &Summary) -> Finding {
-        let (stage, Self { name, call, .. }) = (summary.stage, self);
-        let (total, delay) = (self.traffic.total(), self.speed.delay.as_secs_f64());
+        let stage = summary.stage;
+        let Self { name, call, .. } = self;
+        let total = self.traffic.total();
+        let delay = self.speed.delay.as_secs_f64();
         if real(total.rate_limited) > RATE_LIMITED_SHARE * real(total.calls) {
             let Counts { calls, rate_limited, .. } = total;
             let refused =
@@ -189,13 +191,15 @@ impl Service<'_> {
     /// Returns the finding that blames this service's rate limit. It advises asking for a higher
     /// limit, and keeping the nodes' rate setting equal to it.
     fn rate_limit(&self, stage: Stage, explanation: String) -> Finding {
-        let (name, flag) = (self.name.replace("The ", "the operator of the "), self.flag);
+        let name = self.name.replace("The ", "the operator of the ");
+        let flag = self.flag;
         let ask = format!(
             "Only a higher limit makes it faster: ask {name} for one, and try it with {flag}."
         );
         let pairs = [(&self.rate, self.speed.rate), (&self.total_rate, self.speed.total_rate)];
         let too_high = pairs.into_iter().find_map(|(ours, theirs)| {
-            let ((key, ours), theirs) = (ours.as_ref()?, theirs?.get());
+            let (key, ours) = ours.as_ref()?;
+            let theirs = theirs?.get();
             (*ours == 0 || *ours > theirs).then_some((key, theirs))
         });
         let (advice, setting) = match (too_high, &self.rate) {

@@ -211,7 +211,8 @@ impl Browser {
         path: &str,
         form: Option<&Form>,
     ) -> Result<Page, &'static str> {
-        let (request, site) = (self.request(path, form), Rc::clone(&self.site));
+        let request = self.request(path, form);
+        let site = Rc::clone(&self.site);
         let nodes = if path.starts_with("/orders/") { &site.for_winners } else { &site.nodes };
         nodes.attempt(self.number, request.as_bytes(), |response| self.read(path, response)).await
     }
@@ -223,7 +224,8 @@ impl Browser {
             self.cookies.iter().map(|(name, it)| format!("{name}={it}")).collect();
         let head = format!("HTTP/1.1\r\n{HEADERS}Cookie: {}\r\n", cookies.join("; "));
         let Some(form) = form else { return format!("GET {path} {head}\r\n") };
-        let (action, body) = (&form.action, form.encoded());
+        let action = &form.action;
+        let body = form.encoded();
         format!(
             "POST {action} {head}Content-Type: application/x-www-form-urlencoded\r\n\
              Content-Length: {}\r\n\r\n{body}",

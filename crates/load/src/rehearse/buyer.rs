@@ -97,7 +97,8 @@ impl<W: Way> Buyer<W> {
     /// Creates the buyer's account if the plan has accounts, and then logs in or loads the sale's
     /// page. `None` if a stage fails.
     async fn get_ready(&mut self) -> Option<()> {
-        let (Crowd { plan, timeline, mail, .. }, email) = (&*self.crowd, address_of(self.number));
+        let Crowd { plan, timeline, mail, .. } = &*self.crowd;
+        let email = address_of(self.number);
         if plan.has_accounts {
             let code = async {
                 self.way.ask_for_code(&email).await?;

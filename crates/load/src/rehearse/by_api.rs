@@ -42,10 +42,8 @@ impl Way for ByApi {
     }
 
     async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String> {
-        let (path, body) = (
-            op::confirm_email_verification::OPERATION.path,
-            CodeRequest { email: email.to_owned(), code: code.to_owned() },
-        );
+        let path = op::confirm_email_verification::OPERATION.path;
+        let body = CodeRequest { email: email.to_owned(), code: code.to_owned() };
         let verified: VerificationBody<'_> = self.post(Stage::SignUp, path, &body).await.ok()?;
         let account = SignUpRequest {
             email: email.to_owned(),
@@ -63,7 +61,8 @@ impl Way for ByApi {
     }
 
     async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String> {
-        let (email, code) = (email.to_owned(), code.to_owned());
+        let email = email.to_owned();
+        let code = code.to_owned();
         let body = CodeLoginRequest { email, code, terms_version: None, device_token: None };
         let session: TokensBody =
             self.post(Stage::SignIn, op::log_in_with_code::OPERATION.path, &body).await.ok()?;

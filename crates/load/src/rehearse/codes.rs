@@ -29,12 +29,15 @@ impl CodeWait {
     /// advice if that is over a minute. `None` if nobody got a code.
     pub(super) fn of(plan: &Plan, settings: &NodeSettings, stages: &[Summary]) -> Option<Self> {
         let stage = stages.iter().find(|it| it.stage == Stage::Code && it.done > 0)?;
-        let (connections, delay) = (settings.number(SETTING)?, plan.mail.delay.as_secs_f64());
-        let (ours, theirs) = (f64::from(connections) / delay, plan.mail.limit(1));
+        let connections = settings.number(SETTING)?;
+        let delay = plan.mail.delay.as_secs_f64();
+        let ours = f64::from(connections) / delay;
+        let theirs = plan.mail.limit(1);
         let limit = ours.min(theirs.unwrap_or(f64::INFINITY));
         // A relay without delay or limit is as fast as this machine was.
         let per_second = if limit.is_finite() { limit } else { stage.per_second };
-        let (crowd, last) = (plan.crowd, stage.wait_seconds.max);
+        let crowd = plan.crowd;
+        let last = stage.wait_seconds.max;
         let wait = if crowd == plan.buyers { last } else { (real(crowd) / per_second).max(delay) };
         let advice = (wait > PATIENCE_SECONDS).then(|| {
             let needed = (real(crowd) / PATIENCE_SECONDS).ceil();
@@ -67,7 +70,8 @@ impl CodeWait {
         if self.crowd == plan.buyers {
             return format!("{measured}; --crowd works it out for more buyers");
         }
-        let (crowd, wait) = (counted(self.crowd, "buyer"), spoken(self.crowd_wait_seconds));
+        let crowd = counted(self.crowd, "buyer");
+        let wait = spoken(self.crowd_wait_seconds);
         format!("{measured}; with {crowd} it would wait {wait}, at {:.0} a second", self.per_second)
     }
 }

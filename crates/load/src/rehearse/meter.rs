@@ -132,13 +132,15 @@ mod tests {
 
     #[test]
     fn each_endpoint_has_its_limit_and_all_share_the_total() {
-        let (rate, total_rate) = (NonZeroU32::new(1), NonZeroU32::new(2));
+        let rate = NonZeroU32::new(1);
+        let total_rate = NonZeroU32::new(2);
         let meter = Meter::new(Speed { delay: Duration::ZERO, rate, total_rate });
         let admitted = ["a", "a", "b", "c"].map(|endpoint| meter.admit(endpoint));
         let refused = admitted.each_ref().map(|call| call.as_ref().err().copied());
         assert_eq!(refused, [None, Some(Exceeded::Endpoint), None, Some(Exceeded::Total)]);
         drop(admitted);
-        let (traffic, total) = (meter.traffic(), meter.traffic().total());
+        let traffic = meter.traffic();
+        let total = meter.traffic().total();
         assert_eq!((total.calls, total.rate_limited, traffic.in_flight_max), (4, 2, 2));
         assert!(meter.is_idle());
     }

@@ -129,7 +129,8 @@ fn try_writing(file: &Path) -> io::Result<()> {
 /// Raises the limit of open files for this process and its nodes: each waiting buyer has a
 /// connection, and so has each call to the provider. Event streams get all the rest.
 fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
-    let (needed, limit) = (files_needed(plan) as u64, getrlimit(Resource::Nofile));
+    let needed = files_needed(plan) as u64;
+    let limit = getrlimit(Resource::Nofile);
     let all = Rlimit { current: limit.maximum, ..limit };
     if limit.maximum >= Some(needed) && plan.has_pages && setrlimit(Resource::Nofile, all).is_ok() {
         return Ok(());
@@ -166,7 +167,8 @@ async fn compare(plan: Plan, settings: &NodeSettings, json: bool) -> anyhow::Res
 /// Keeps the nodes' files if the drop or a check fails.
 async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
     let progress = Progress::new(&plan, json)?;
-    let (provider_socket, mail_socket) = (listen()?, listen()?);
+    let provider_socket = listen()?;
+    let mail_socket = listen()?;
     let secrets = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
     let arguments = settings.arguments(
         plan.preset,
@@ -235,7 +237,8 @@ async fn through_api(
     addresses: Vec<String>,
     tokens: Vec<Option<String>>,
 ) -> anyhow::Result<Option<PageFigures>> {
-    let (nodes, mut buyers) = (Rc::new(Nodes::new(&addresses, CONNECTIONS_MAX)), JoinSet::new());
+    let nodes = Rc::new(Nodes::new(&addresses, CONNECTIONS_MAX));
+    let mut buyers = JoinSet::new();
     for (number, token) in tokens.into_iter().enumerate() {
         let way = ByApi { crowd: Rc::clone(&crowd), nodes: Rc::clone(&nodes), number, token };
         let mut buyer = Buyer { crowd: Rc::clone(&crowd), number, way };

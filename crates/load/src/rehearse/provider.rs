@@ -120,7 +120,8 @@ impl Provider {
     /// Returns the provider's charges, declines, invalid calls and webhook counts, for the audit.
     pub(super) fn books(&self) -> ProviderRecords {
         let mut account = self.account.borrow_mut();
-        let (mut charges, mut declined) = (Vec::new(), Vec::new());
+        let mut charges = Vec::new();
+        let mut declined = Vec::new();
         for (id, order) in self.orders.borrow().iter() {
             let order = order.clone();
             match account.books().outcome(id) {
@@ -199,7 +200,8 @@ impl Provider {
         let books = account.books();
         for event in books.drain_webhooks() {
             let webhook = webhook(books, &event.to_string());
-            let (provider, turn) = (Rc::clone(self), self.webhooks.borrow().sent);
+            let provider = Rc::clone(self);
+            let turn = self.webhooks.borrow().sent;
             self.webhooks.borrow_mut().sent += 1;
             spawn_local(async move {
                 match timeout(WEBHOOK_LIMIT, provider.nodes.post(turn, &webhook, |_| ())).await {

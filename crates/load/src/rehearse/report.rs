@@ -44,7 +44,8 @@ impl Report {
         paying: Option<f64>,
     ) -> Self {
         let findings = advice::findings(&plan, settings, &evidence.stages, (&provider, &mail));
-        let (checks, codes) = (evidence.checks(), CodeWait::of(&plan, settings, &evidence.stages));
+        let checks = evidence.checks();
+        let codes = CodeWait::of(&plan, settings, &evidence.stages);
         Self { plan, evidence, provider, mail, paying, codes, findings, checks, first_come: None }
     }
 
@@ -68,8 +69,10 @@ impl Report {
     /// What was rehearsed.
     pub(super) fn title(&self) -> String {
         let plan = &self.plan;
-        let (buyers, units) = (counted(plan.buyers, "buyer"), counted(plan.units, "unit"));
-        let (nodes, hold) = (counted(plan.nodes, "node"), format_duration(plan.hold));
+        let buyers = counted(plan.buyers, "buyer");
+        let units = counted(plan.units, "unit");
+        let nodes = counted(plan.nodes, "node");
+        let hold = format_duration(plan.hold);
         let by = if plan.opening == Opening::Draw { " by draw" } else { "" };
         let way = if plan.has_pages { " in browsers" } else { "" };
         let provider = plan.preset.name();
@@ -114,7 +117,8 @@ impl Report {
 
     /// Sums of the whole run, each with its label.
     pub(super) fn totals(&self) -> Vec<(&'static str, String)> {
-        let (plan, books) = (&self.plan, &self.evidence.books);
+        let plan = &self.plan;
+        let books = &self.evidence.books;
         let mut paid =
             format!("{} of {}", self.paid(), counted(self.evidence.winners.len(), "winner"));
         if let Some((seconds, rate)) = self.paying.zip(self.paid_per_second()) {
@@ -125,7 +129,8 @@ impl Report {
             paid = format!("{paid}, {share:.2} of the limit");
         }
         let [orders, charged] = self.money().map(|sum| format_price(sum, plan.preset.price().1));
-        let (calls, webhooks) = (self.provider.total(), books.webhooks);
+        let calls = self.provider.total();
+        let webhooks = books.webhooks;
         let provider = format!(
             "{}, {} answered 429 ({:.1} %), up to {} at once; {} of {} accepted",
             counted(calls.calls, "call"),
@@ -141,13 +146,16 @@ impl Report {
             ("provider", provider),
         ];
         if plan.has_accounts {
-            let (mails, at_once) = (self.mail.total(), self.mail.in_flight_max);
-            let (sent, refused) = (counted(mails.calls, "message"), mails.rate_limited);
+            let mails = self.mail.total();
+            let at_once = self.mail.in_flight_max;
+            let sent = counted(mails.calls, "message");
+            let refused = mails.rate_limited;
             totals.push(("mail", format!("{sent}, {refused} throttled, up to {at_once} at once")));
         }
         totals.extend(self.codes.as_ref().map(|codes| ("codes", codes.to_text(plan))));
         if let Some(pages) = &self.evidence.pages {
-            let (Waits { p50, p99, max, .. }, counts) = (pages.winner_seconds, pages.counts);
+            let Waits { p50, p99, max, .. } = pages.winner_seconds;
+            let counts = pages.counts;
             let refused: usize = pages.winner_refusals.values().sum();
             let winners = format!(
                 "{}, {refused} refused; each took {p50:.2} s (p50), {p99:.2} s (p99), {max:.2} s at most",
@@ -211,7 +219,8 @@ impl Report {
     }
 
     pub(super) fn to_json(&self) -> Value {
-        let (plan, evidence) = (&self.plan, &self.evidence);
+        let plan = &self.plan;
+        let evidence = &self.evidence;
         let [in_paid_orders, at_provider] = self.money();
         let mut provider = stand_in(plan.provider, &self.provider);
         provider["name"] = plan.preset.key().into();

@@ -59,7 +59,8 @@ impl Sale {
             }
         };
         requests::lengthen_tokens(&admin).await?;
-        let (entering, opening) = (Start::new(plan.buyers), Start::new(plan.buyers));
+        let entering = Start::new(plan.buyers);
+        let opening = Start::new(plan.buyers);
         Ok(Self {
             id,
             entering,

@@ -218,7 +218,8 @@ pub(super) fn rounded(figure: f64) -> f64 {
 impl Summary {
     /// A stage that all its buyers got through after the same wait.
     pub(super) fn example(stage: Stage, buyers: usize, wait: f64) -> Self {
-        let (entered, done) = (vec![0.0; buyers], vec![wait; buyers]);
+        let entered = vec![0.0; buyers];
+        let done = vec![wait; buyers];
         Record { entered, waits: done.clone(), done, ..Record::default() }.summary(stage)
     }
 }

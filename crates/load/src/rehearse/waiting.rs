@@ -24,7 +24,8 @@ impl Tab {
         let sale = attribute(&page.text, "data-sale");
         let line = attribute(&page.text, "data-follow");
         let seconds = page.seconds("data-every").or_else(|| page.seconds("data-poll"));
-        let (own, mut script) = (page.path.clone(), JoinSet::new());
+        let own = page.path.clone();
+        let mut script = JoinSet::new();
         script.spawn_local(async move {
             let polled = match sale {
                 Some(sale) => {

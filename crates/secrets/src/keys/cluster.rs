@@ -32,7 +32,8 @@ impl<K> KeySet<K> {
         purpose: Purpose,
         derived: impl Fn(&UnwrappedKey) -> K,
     ) -> Option<Self> {
-        let (mut active, mut others) = (None, Vec::new());
+        let mut active = None;
+        let mut others = Vec::new();
         for key in keys.iter().filter(|key| key.purpose == purpose) {
             let entry = (key.number, derived(key));
             if key.state == KeyState::Active { active = Some(entry) } else { others.push(entry) }

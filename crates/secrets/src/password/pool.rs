@@ -131,7 +131,8 @@ impl PasswordPool {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, HashError> {
         let (place, slot) = self.enter().await?;
-        let ((done, result), began) = (oneshot::channel(), Instant::now());
+        let (done, result) = oneshot::channel();
+        let began = Instant::now();
         // A dedicated thread, because a thread cannot raise its priority again once it is lowered.
         let running = thread::Builder::new().name("password".to_owned()).spawn(move || {
             give_way();

@@ -9,12 +9,14 @@ use crate::keys::Keys;
 
 impl Cipher for Keys {
     fn seal(&self, place: Place<'_>, plain: &[u8]) -> Option<Vec<u8>> {
-        let (key, part) = (key_of(self, place)?, place.part.to_be_bytes());
+        let key = key_of(self, place)?;
+        let part = place.part.to_be_bytes();
         Some(seal(BY_MASTER, &key, place.version, &names(&part), plain)?.0)
     }
 
     fn open(&self, place: Place<'_>, sealed: &[u8]) -> Option<Vec<u8>> {
-        let (key, part) = (key_of(self, place)?, place.part.to_be_bytes());
+        let key = key_of(self, place)?;
+        let part = place.part.to_be_bytes();
         open(BY_MASTER, &key, &names(&part), &Sealed(sealed.to_vec()))
     }
 }
@@ -35,11 +37,13 @@ mod tests {
     #[test]
     fn a_part_opens_only_in_its_place_and_with_its_key() {
         let keys = || Keys::new(&MasterKey::generate().unwrap()).unwrap();
-        let (own, place) = (keys(), Place { version: 1, file: "head", part: 3 });
+        let own = keys();
+        let place = Place { version: 1, file: "head", part: 3 };
         let sealed = own.seal(place, b"rows").unwrap();
         assert_eq!(own.open(place, &sealed).unwrap(), b"rows");
         assert_eq!(keys().open(place, &sealed), None);
-        let (part, file) = (Place { part: 4, ..place }, Place { file: "other", ..place });
+        let part = Place { part: 4, ..place };
+        let file = Place { file: "other", ..place };
         for other in [part, file, Place { version: 2, ..place }] {
             assert_eq!(own.open(other, &sealed), None, "{other:?}");
         }

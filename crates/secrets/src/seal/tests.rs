@@ -97,7 +97,9 @@ fn the_whole_body_fits_a_sealed_value() {
         |bytes: usize| json!(["x".repeat(bytes % 200), "\u{1f3e0}".repeat(bytes / 200 * 50)]);
     let size =
         |body: &Value| serde_json::to_vec(body).unwrap().len() + HEAD_BYTES + NONCE_BYTES + 16;
-    let (alice, mut fits, mut too_long) = (alice(), 0, 0);
+    let alice = alice();
+    let mut fits = 0;
+    let mut too_long = 0;
     // Each size is tried once, up to well beyond the limit.
     for bytes in 0..SEALED_BYTES_MAX + 600 {
         let body = with(bytes);

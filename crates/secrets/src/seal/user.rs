@@ -55,7 +55,8 @@ impl DataKey {
 
     /// Generates a key for a new user.
     pub fn draw(keys: &Keys, owner: UserId) -> Result<Self, SealError> {
-        let (owner, key) = (owner.to_string(), random_key().map_err(|_| SealError::Failed)?);
+        let owner = owner.to_string();
+        let key = random_key().map_err(|_| SealError::Failed)?;
         let names = [b"data_key".as_slice(), owner.as_bytes(), b"key"];
         let wrapped = keys
             .signer()

@@ -351,13 +351,16 @@ mod tests {
     #[test]
     fn the_token_of_a_session_says_which_and_no_role() {
         let keys = keys();
-        let (user, session) = (USER, SessionId::new(9));
+        let user = USER;
+        let session = SessionId::new(9);
         let at = |second: u64| Millis::new(i64::try_from(second * 1_000).unwrap());
-        let (revision, life) = (Revision::new(77), Validity::new(at(NOW), 600));
+        let revision = Revision::new(77);
+        let life = Validity::new(at(NOW), 600);
         let claim = SessionClaim { user, session, epoch: 3, revision, life };
         assert_eq!(keys.mint_for(&claim), None, "the keyring is not known yet");
         let ring = || {
-            let (row, own) = (RowStamp::default(), ClusterKeys::for_tests());
+            let row = RowStamp::default();
+            let own = ClusterKeys::for_tests();
             LoadedKeyring { row, active: 1, retired: Vec::new(), own }
         };
         keys.follow(ring());

@@ -51,7 +51,8 @@ mod tests {
     #[test]
     fn a_token_is_good_for_its_address_only() {
         let keys = ClusterKeys::for_tests();
-        let (mine, other) = ((EmailIndex([1; 32]), 0), (EmailIndex([2; 32]), 0));
+        let mine = (EmailIndex([1; 32]), 0);
+        let other = (EmailIndex([2; 32]), 0);
         let token = token(&keys, mine);
         assert_eq!(read(&keys, mine, Some(&token)), Device::Known);
         assert_eq!(read(&keys, other, Some(&token)), Device::Unknown);

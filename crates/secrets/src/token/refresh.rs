@@ -63,7 +63,8 @@ impl Challenge<'_> {
     }
 
     fn fed(self, tag: &[u8; 32]) -> Mac {
-        let (mut mac, address) = (mac(tag), self.address.to_ascii_lowercase());
+        let mut mac = mac(tag);
+        let address = self.address.to_ascii_lowercase();
         for part in [b"node proof", address.as_bytes(), self.nonce.as_bytes()] {
             feed(&mut mac, part);
         }
@@ -89,7 +90,9 @@ impl<'t> RefreshToken<'t> {
     /// Parses a token. Only the canonical spelling is accepted.
     pub fn parse(text: &'t str) -> Option<Self> {
         let mut parts = text.strip_prefix(PREFIX)?.split('.');
-        let (session, generation, tag) = (parts.next()?, parts.next()?, parts.next()?);
+        let session = parts.next()?;
+        let generation = parts.next()?;
+        let tag = parts.next()?;
         let is_id = session.len() == SESSION_CHARS
             && session.bytes().all(|byte| byte.is_ascii_digit() || byte.is_ascii_uppercase());
         if !is_id || parts.next().is_some() {

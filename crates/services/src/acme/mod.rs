@@ -76,7 +76,8 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
     });
     // Attempts stop if ACME is switched off, and so does the alarm.
     let is_tried = now < entry.next_at.plus(HOUR_MS);
-    let (failures, problem) = (entry.failures, entry.problem.as_ref()?);
+    let failures = entry.failures;
+    let problem = entry.problem.as_ref()?;
     (is_tried && failures >= if is_urgent { 1 } else { FAILURES_MIN })
         .then(|| format!("{end}; failed orders: {failures}; {problem}"))
 }

@@ -209,7 +209,8 @@ impl Orders<'_> {
         let (begins_at, expires_at) = Issued::read(pem.as_bytes(), name)?.validity();
         let sealed =
             seal_credentials(&keys, CERTIFICATE, pem.as_bytes()).map_err(|why| why.to_string())?;
-        let (name, directory) = (name.to_owned(), self.directory.clone());
+        let name = name.to_owned();
+        let directory = self.directory.clone();
         Ok(AcmeCertificate { name, directory, begins_at, expires_at, sealed })
     }
 

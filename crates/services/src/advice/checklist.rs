@@ -108,8 +108,8 @@ fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<C
 /// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
 /// closed give buyers under a day to pay. Checks at most `SALES_MAX` sales.
 fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
-    let (first, last) =
-        ((false, REVISIONS.0, SaleId::new(0)), (false, REVISIONS.1, SaleId::new(u128::MAX)));
+    let first = (false, REVISIONS.0, SaleId::new(0));
+    let last = (false, REVISIONS.1, SaleId::new(u128::MAX));
     let sales = rows.scan::<SalesByClosed>(first, last, SALES_MAX).into_iter();
     let own = sales.filter_map(|(.., id)| rows.get::<Sale>(id)?.pay_within_ms);
     let is_short = own.chain([rows.settings().pay_within_ms]).any(|ms| ms < TRANSFER_MS);
@@ -283,7 +283,8 @@ fn second_factor(rows: &ReadView, run: &str) -> Vec<ChecklistFinding> {
 fn timers(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
     let advise = |(name, ms, effect, better): RiskyTimer| {
         let better = better.map_or_else(|| "null".to_owned(), |ms| (ms / 1000).to_string());
-        let (seconds, command) = (ms / 1000, format!("firstcome settings set {name}={better}"));
+        let seconds = ms / 1000;
+        let command = format!("firstcome settings set {name}={better}");
         finding(name, format!("{name} is {seconds}: {effect}. {run} `{command}`."))
     };
     risky_timers(settings).map(advise).collect()

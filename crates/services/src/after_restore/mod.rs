@@ -185,7 +185,9 @@ impl AfterRestore {
     /// external services. For a rehearsal, they also stop certificate orders and disable webhooks.
     /// Commands that the restored feature level lacks are left out.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
-        let (purpose, level, mut commands) = (self.purpose, rows.level(), Vec::new());
+        let purpose = self.purpose;
+        let level = rows.level();
+        let mut commands = Vec::new();
         if level.has(Feature::Connections) {
             let keeps_connections = purpose == RestorePurpose::RealShop;
             // `CredentialsDrop` pauses orders by a flag in this row, so the row has to exist.
@@ -201,7 +203,9 @@ impl AfterRestore {
         if purpose == RestorePurpose::Rehearsal {
             let webhooks = rows.rows::<Webhook>(WebhookId::new(0), usize::MAX);
             commands.extend(webhooks.iter().filter(|it| it.disabled.is_none()).map(|it| {
-                let (id, if_version, enabled) = (it.id, it.row.version, Some(false));
+                let id = it.id;
+                let if_version = it.row.version;
+                let enabled = Some(false);
                 let update = WebhookUpdate { id, if_version, url: None, events: None, enabled };
                 by_staff(Action::WebhookUpdate(update))
             }));

@@ -464,7 +464,8 @@ pub(super) const CHECKS: &[Check] = &[
             let all = report.tls.certificates.iter();
             let all = all.filter(|it| it.usage != CertificateUsage::Acme || it.expires_at < now);
             let first = all.min_by_key(|it| it.expires_at)?;
-            let (setting, end) = (first.usage.setting(), first.expires_at);
+            let setting = first.usage.setting();
+            let end = first.expires_at;
             let ends = if end < now { "expired" } else { "expires" };
             (end < now.plus(CERTIFICATE_NOTICE_MS))
                 .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))

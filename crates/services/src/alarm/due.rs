@@ -32,7 +32,8 @@ impl DueAlarms {
     pub(crate) async fn watch(self: Arc<Self>, node: Node) {
         let mut first_seen = FirstSeen::new();
         loop {
-            let (cluster, now) = (node.poll_members().await, node.log_time());
+            let cluster = node.poll_members().await;
+            let now = node.log_time();
             let mailed = node.read(|rows| rows.get::<AlarmMails>(())).ok().flatten();
             let raised = find(&node, &cluster, now);
             let is_due = follow(&mut first_seen, &raised, &mailed.unwrap_or_default(), now);

@@ -52,7 +52,8 @@ struct Raised {
 impl Raised {
     fn to_alarm(&self) -> Alarm {
         let Check { name, remedy, page, .. } = *self.check;
-        let (node, detail) = (self.node.clone(), self.detail.clone());
+        let node = self.node.clone();
+        let detail = self.detail.clone();
         Alarm { name: name.into(), node, detail, remedy: format!("{remedy}: {page}").into() }
     }
 
@@ -202,7 +203,8 @@ mod tests {
             report: (!is_local || id == 0).then_some(report),
             ..Member::default()
         });
-        let (leader, members) = (Some("n1".to_owned()), members.collect());
+        let leader = Some("n1".to_owned());
+        let members = members.collect();
         let cluster = ClusterStatus { leader, is_local, members, ..ClusterStatus::default() };
         run_checks(&cluster, NOW, |_| None).iter().map(|it| it.check.name.to_owned()).collect()
     }

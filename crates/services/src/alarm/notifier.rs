@@ -137,7 +137,8 @@ mod tests {
             let due = self.history.due(&raised, &cluster, &self.mailed, now);
             let apply = |report| match report {
                 AlarmReport::Raised(text) => {
-                    let (number, name) = (self.mailed.all.len() as u64, text.name.clone());
+                    let number = self.mailed.all.len() as u64;
+                    let name = text.name.clone();
                     self.mailed.all.push(MailedAlarm {
                         number,
                         text,

@@ -100,7 +100,8 @@ impl OutageMail {
         if alarms.is_empty() || !self.mailer.has_transport() || self.keyring.follow().is_err() {
             return false;
         }
-        let (keys, route) = (self.keyring.keys(), self.mailer.route());
+        let keys = self.keyring.keys();
+        let route = self.mailer.route();
         let told = route.mail_admins(&self.node, &keys, |recipient, language, shop| {
             alarm_mail::of_outage(recipient, language, shop, (self.node.name(), &alarms, now))
         });

@@ -70,7 +70,8 @@ impl Directory {
     /// Returns the names of the backups, except those of another cluster than this one. They may be
     /// all that is left of a shop whose host has started a new one.
     pub(super) async fn list(&self, cluster_uuid: &str) -> io::Result<Vec<String>> {
-        let (dir, own) = (self.path.clone(), cluster_uuid.to_owned());
+        let dir = self.path.clone();
+        let own = cluster_uuid.to_owned();
         run_blocking(move || {
             let mut names = Vec::new();
             for entry in fs::read_dir(&dir)? {
@@ -118,7 +119,9 @@ impl Directory {
 /// Reads a file past the kernel's cache, and fails unless it has this checksum.
 fn read_back(path: &Path, expected: u64) -> io::Result<()> {
     let file = RealDisk.open_read_only(path)?;
-    let (len, mut checksum, mut part) = (file.len()?, Xxh3::new(), vec![0; 1 << 20]);
+    let len = file.len()?;
+    let mut checksum = Xxh3::new();
+    let mut part = vec![0; 1 << 20];
     file.evict(0, len);
     for at in (0..len).step_by(part.len()) {
         part.truncate(usize::try_from(len - at).unwrap_or(usize::MAX));

@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn a_published_round_verifies_as_that_round_alone() {
-        let (key, signature) = (quicknet().public_key, hex::decode(ROUND_123).unwrap());
+        let key = quicknet().public_key;
+        let signature = hex::decode(ROUND_123).unwrap();
         assert!(verify(&key, 123, &signature));
         assert!(!verify(&key, 124, &signature));
         let other = blst::min_sig::SecretKey::key_gen(&[1; 32], &[]).unwrap().sk_to_pk();
@@ -67,7 +68,8 @@ mod tests {
 
     #[test]
     fn a_round_has_one_encoding() {
-        let (key, signature) = (quicknet().public_key, hex::decode(ROUND_123).unwrap());
+        let key = quicknet().public_key;
+        let signature = hex::decode(ROUND_123).unwrap();
         let uncompressed = Signature::from_bytes(&signature).unwrap().serialize();
         let padded = [&signature[..], &[0]].concat();
         for other in [&uncompressed[..], &padded, &signature[..47], &[]] {

@@ -143,7 +143,8 @@ pub(super) fn server_config(
 /// Returns whether the certificate's names cover this DNS name or IP address. Its issuer and
 /// validity period are not checked.
 fn covers(der: &CertificateDer<'_>, host: &str) -> bool {
-    let (parsed, name) = (ParsedCertificate::try_from(der), ServerName::try_from(host));
+    let parsed = ParsedCertificate::try_from(der);
+    let name = ServerName::try_from(host);
     parsed
         .ok()
         .zip(name.ok())
@@ -184,7 +185,8 @@ impl Issued {
         let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| unusable(&"it has no key"))?;
         let chain = entries.iter().map(|it| it.der.clone()).collect();
         let key = CertifiedKey::from_der(chain, key, &aws_lc_rs::default_provider());
-        let (own, key) = (entries.swap_remove(0), key.map_err(|why| unusable(&why))?);
+        let own = entries.swap_remove(0);
+        let key = key.map_err(|why| unusable(&why))?;
         if !covers(&own.der, name) {
             return Err(unusable(&format!("it is not for {name}")));
         }
@@ -223,7 +225,8 @@ impl Entry {
         } else {
             return Ok(());
         };
-        let (setting, at) = (self.info.usage.setting(), rfc3339::format(at));
+        let setting = self.info.usage.setting();
+        let at = rfc3339::format(at);
         Err(format!("{setting}: the certificate {wrong} {at}; {remedy}"))
     }
 }
@@ -307,7 +310,8 @@ mod tests {
     /// Story: a browser's ticket was forgotten after 158 other connections.
     #[tokio::test]
     async fn a_session_is_resumed_however_many_others_came_in_between() {
-        let (folder, own) = (tempfile::tempdir().unwrap(), ["localhost".to_owned()]);
+        let folder = tempfile::tempdir().unwrap();
+        let own = ["localhost".to_owned()];
         let own = rcgen::generate_simple_self_signed(own).unwrap();
         let [cert, key] = ["cert.pem", "key.pem"].map(|name| folder.path().join(name));
         std::fs::write(&cert, own.cert.pem()).unwrap();

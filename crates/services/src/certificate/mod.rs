@@ -84,7 +84,8 @@ impl Certificates {
     /// Returns this member's host if its API certificate does not cover that host. The bool is true
     /// if the certificate is the one that all nodes share.
     fn missing_host(&self) -> Option<(&str, bool)> {
-        let (host, certificate) = (self.host.as_deref()?, self.api.as_ref()?.1.read());
+        let host = self.host.as_deref()?;
+        let certificate = self.api.as_ref()?.1.read();
         (!certificate.is_valid_for(host)).then(|| (host, certificate.is_valid_for(API_NAME)))
     }
 
@@ -176,7 +177,8 @@ impl CertificateStore for Certificates {
     fn reload(&self) {
         let mut seen = self.seen.lock();
         *seen = changed_at(self.files());
-        let (old, mut new) = (self.report.lock().clone(), TlsReport::default());
+        let old = self.report.lock().clone();
+        let mut new = TlsReport::default();
         let mut note = |usages: [Usage; 2], read: Result<Vec<CertificateInfo>, String>| match read {
             Ok(infos) => new.certificates.extend(infos),
             Err(error) => {

@@ -106,7 +106,8 @@ impl Connections {
         };
         let plain = Zeroizing::new(plain.map_err(|_| ChangeError::Seal(SealError::Failed))?);
         let sealed = seal_credentials(&self.keyring.keys(), service.as_str(), &plain);
-        let (sealed, is_new_account) = (sealed.map_err(ChangeError::Seal)?, left_behind.is_some());
+        let sealed = sealed.map_err(ChangeError::Seal)?;
+        let is_new_account = left_behind.is_some();
         let told = self.notify_through_old_relay(service).await;
         let command = ConnectionSet { service, if_version, sealed, is_new_account, told };
         Ok(Prepared { command, left_behind, warnings })
@@ -170,8 +171,10 @@ impl Connections {
 /// Refuses fields of another service, and text that is too long or has control characters such as
 /// line breaks. `ca` may have several lines, and the content of `bulk_headers` is not checked here.
 fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Invalid> {
-    let (is_smtp, is_stripe) = (service == Service::Smtp, service == Service::Stripe);
-    let (is_provider, is_bucket) = (service.provider().is_some(), service == Service::Backup);
+    let is_smtp = service == Service::Smtp;
+    let is_stripe = service == Service::Stripe;
+    let is_provider = service.provider().is_some();
+    let is_bucket = service == Service::Backup;
     let present = |is_sent: bool| is_sent.then_some("");
     for (pointer, belongs, value) in [
         ("/secret_key", !is_smtp, change.secret_key.as_ref().map(AsRef::as_ref)),

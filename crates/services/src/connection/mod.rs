@@ -157,7 +157,8 @@ impl Connections {
             None if service == Service::Backup => self.backups.bucket_failure(),
             None => mail::alarms::held(rows, now),
         });
-        let (row, is_set) = (rows.get::<Connection>(service.number()), in_use.is_some());
+        let row = rows.get::<Connection>(service.number());
+        let is_set = in_use.is_some();
         ConnectionBody {
             object: "connection".into(),
             name: service.as_str().into(),
@@ -242,7 +243,8 @@ pub async fn differences(node: &Node) -> Vec<String> {
         let group = |(used, names): (&&str, &BTreeSet<&str>)| {
             format!("{used} on {}", names.iter().copied().collect::<Vec<_>>().join(", "))
         };
-        let (name, groups) = (service.as_str(), users.iter().map(group).collect::<Vec<_>>());
+        let name = service.as_str();
+        let groups = users.iter().map(group).collect::<Vec<_>>();
         (groups.len() > 1).then(|| {
             format!(
                 "The nodes differ in {name}: {}. Run `firstcome connection set {name}`, and remove its \

@@ -100,7 +100,8 @@ impl KeyFile {
         }
         let is_first = self.seen.is_none();
         (self.seen, self.read_at) = (found, Instant::now());
-        let (name, file) = (&issuer.options.issuer, self.path.display());
+        let name = &issuer.options.issuer;
+        let file = self.path.display();
         match read_keys(&issuer.options, &self.path) {
             Ok(ring) => {
                 if !is_first {
@@ -131,7 +132,8 @@ where
         let pause = match fetched {
             Ok(()) => REFRESH,
             Err(error) => {
-                let (issuer, known) = (&issuer.options.issuer, issuer.ring().key_count());
+                let known = issuer.ring().key_count();
+                let issuer = &issuer.options.issuer;
                 tracing::warn!(issuer, known, "cannot fetch keys: {error}; known keys stay in use");
                 FETCH_PAUSE
             }

@@ -101,7 +101,8 @@ fn a_token_of_every_algorithm_makes_a_customer() {
 
 #[test]
 fn a_token_that_was_accepted_before_still_expires_and_needs_its_key() {
-    let (issuers, algorithm) = (issuers(), IssuerAlgorithm::Hs256);
+    let issuers = issuers();
+    let algorithm = IssuerAlgorithm::Hs256;
     let token = sign(algorithm, &header(algorithm), &of_till());
     issuers.verify(&token, NOW).unwrap();
     assert_eq!(issuers.verify(&token, NOW + 3600), Err(Refusal::Expired));
@@ -554,7 +555,8 @@ impl Url {
     }
 
     fn start(&self, issuer: &Arc<Issuer>, file: &Path) {
-        let (url, kept) = (self.clone(), KeyCache { file: file.to_owned() });
+        let url = self.clone();
+        let kept = KeyCache { file: file.to_owned() };
         tokio::spawn(keep_fetched(Arc::clone(issuer), kept, move || {
             std::future::ready(url.fetch())
         }));

@@ -110,8 +110,8 @@ impl JoinServer {
             warnings.push(format!("{} had this address, so it is no longer a member", member.name));
         }
         let entry = |it: &&Member| [it.name.clone(), it.api.clone(), it.peer.clone()];
-        let (members, master_key) =
-            (others.iter().map(entry).collect(), self.master.to_file_text());
+        let members = others.iter().map(entry).collect();
+        let master_key = self.master.to_file_text();
         Ok(JoinResponse {
             name,
             address: address.ip(),
@@ -128,10 +128,8 @@ impl JoinServer {
 /// cluster.
 async fn remove(node: &Node, member: &Member) -> Result<(), JoinError> {
     let request = ClusterRequest::RemoveMember(member.id);
-    let (actor, action) = (
-        Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin },
-        Action::ClusterChange(ClusterChange { request }),
-    );
+    let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
+    let action = Action::ClusterChange(ClusterChange { request });
     node.propose(Command::new(actor, action)).await?;
     Ok(node.change(MembershipChange::Remove(member.id)).await?)
 }
@@ -170,7 +168,8 @@ async fn check_ports(
     ports: Option<BrowserPorts>,
     request: &JoinRequest,
 ) -> Result<Vec<String>, JoinError> {
-    let (ip, ports) = (peer.ip(), ports.map(|it| [Some(it.https), it.http]).unwrap_or_default());
+    let ip = peer.ip();
+    let ports = ports.map(|it| [Some(it.https), it.http]).unwrap_or_default();
     let ports: Vec<u16> = ports.into_iter().flatten().collect();
     if let Some(port) = ports.iter().find(|port| request.busy.contains(port)) {
         let why = format!("port {port} of this host is in use: stop the program that has it");

@@ -66,7 +66,8 @@ async fn sign_up(node: &Node, keys: &Keys, number: u8) {
     let email = EmailAddress::stored(format!("{number}@example.com"));
     let (_, index) = email_indexes(&keys.ring().unwrap().own, &email).next().unwrap();
     let effect = EffectId::new(u128::from(number) + 1);
-    let (purpose, letter) = (CodePurpose::SignUp, Sealed(vec![1]));
+    let purpose = CodePurpose::SignUp;
+    let letter = Sealed(vec![1]);
     let ask = EmailCodeRequest { purpose, email: index, mac: [1; 32], effect, letter };
     done(node, Actor::Anyone, Action::EmailCodeRequest(ask)).await;
     let ask = EmailCodeConfirm { email: index, mac: [1; 32], proof: [2; 32] };
@@ -75,7 +76,8 @@ async fn sign_up(node: &Node, keys: &Keys, number: u8) {
     let profile = Profile { name: "Kim".to_owned(), phone: "01012345678".to_owned() };
     let key = DataKey::draw(keys, id).unwrap();
     let account = account::seal(keys, &key, (&email, index), &profile, "hash", Language::English);
-    let (account, data_key) = (account.unwrap(), key.wrapped);
+    let account = account.unwrap();
+    let data_key = key.wrapped;
     let ask = UserSignUp {
         terms_version: None,
         id,
@@ -90,7 +92,8 @@ async fn sign_up(node: &Node, keys: &Keys, number: u8) {
 
 /// Accounts that depend on a version of the master key.
 fn wrapped_by(node: &Node, version: u32) -> usize {
-    let (first, last) = ((version, UserId::new(0)), (version, UserId::new(u128::MAX)));
+    let first = (version, UserId::new(0));
+    let last = (version, UserId::new(u128::MAX));
     node.read(|rows| rows.scan::<UsersByMaster>(first, last, 1_000).len()).unwrap()
 }
 
@@ -104,7 +107,8 @@ fn until(what: &str, is_so: impl Fn() -> bool) {
 
 #[test]
 fn rewrap_job_resumes_after_leader_kill() {
-    let (own, folder) = (Runtime::new().unwrap(), tempfile::tempdir().unwrap());
+    let own = Runtime::new().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let mut members = start(&own, folder.path());
     let both = keys_of(&[ONE, TWO]);
     let leads = |members: &[(Runtime, Node)]| members.iter().position(|(_, node)| node.is_leader());

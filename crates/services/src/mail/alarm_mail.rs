@@ -18,7 +18,8 @@ pub(super) fn of_raised(
     alarm: &MailedAlarm,
 ) -> Email {
     let locale = shop.locale(language);
-    let (name, at) = (shop.name.as_str(), locale.date_time(alarm.mailed_at.get(), &shop.zone));
+    let name = shop.name.as_str();
+    let at = locale.date_time(alarm.mailed_at.get(), &shop.zone);
     let body = vec![
         Block::Text(text!(locale, "mail-alarm-intro", shop = name, at = at)),
         describe(locale, shop, &alarm.text),
@@ -35,8 +36,10 @@ pub(super) fn of_ended(
     alarm: &MailedAlarm,
 ) -> Email {
     let locale = shop.locale(language);
-    let (label, at) = (label(&alarm.text), locale.date_time(alarm.mailed_at.get(), &shop.zone));
-    let (name, label) = (shop.name.as_str(), label.as_str());
+    let label = label(&alarm.text);
+    let at = locale.date_time(alarm.mailed_at.get(), &shop.zone);
+    let name = shop.name.as_str();
+    let label = label.as_str();
     let subject = text!(locale, "mail-alarm-ended-subject", shop = name, alarm = label);
     let body = vec![Block::Text(text!(locale, "mail-alarm-ended-body", alarm = label, at = at))];
     Email::new(recipient, locale, shop, subject, body)
@@ -51,7 +54,8 @@ pub(crate) fn of_outage(
     (node, alarms, now): (&str, &[AlarmText], Millis),
 ) -> Email {
     let locale = shop.locale(language);
-    let (name, at) = (shop.name.as_str(), locale.date_time(now.get(), &shop.zone));
+    let name = shop.name.as_str();
+    let at = locale.date_time(now.get(), &shop.zone);
     let mut body =
         vec![Block::Text(text!(locale, "mail-outage-intro", node = node, shop = name, at = at))];
     body.extend(alarms.iter().map(|alarm| describe(locale, shop, alarm)));
@@ -61,7 +65,8 @@ pub(crate) fn of_outage(
 }
 
 fn subject(locale: Locale, shop: &Storefront, alarm: &AlarmText) -> String {
-    let (name, title) = (shop.name.as_str(), title(locale, alarm));
+    let name = shop.name.as_str();
+    let title = title(locale, alarm);
     text!(locale, "mail-alarm-subject", shop = name, title = title, alarm = label(alarm))
 }
 

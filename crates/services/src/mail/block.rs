@@ -75,7 +75,8 @@ impl Block {
         match self {
             Self::Attachment(..) => String::new(),
             Self::Banner(text) => {
-                let (text, (fill, color)) = (escape(text), accent.button());
+                let text = escape(text);
+                let (fill, color) = accent.button();
                 format!(
                     "<p style=\"margin:0 0 24px;padding:40px 24px;border-radius:{radius}px;background:{fill};\
                      color:{color};font-size:32px;line-height:1.2;font-weight:bold\">{text}</p>"
@@ -96,7 +97,9 @@ impl Block {
             }
             // The border outlines a button whose colour is close to white.
             Self::Button { label, url } => {
-                let (label, url, (fill, color)) = (escape(label), escape(url), accent.button());
+                let label = escape(label);
+                let url = escape(url);
+                let (fill, color) = accent.button();
                 format!(
                     "<p style=\"margin:24px 0 0\"><a href=\"{url}\" style=\"display:inline-block;\
                      padding:12px 24px;border:1px solid rgba(0,0,0,.2);border-radius:{radius}px;\
@@ -135,7 +138,8 @@ impl PriceRow {
     }
 
     fn html(&self, cell: &str, style: &str) -> String {
-        let (mut label, amount) = (escape(&self.label), escape(&self.amount));
+        let mut label = escape(&self.label);
+        let amount = escape(&self.amount);
         if !self.notes.is_empty() {
             let notes = html_lines(&self.notes);
             label = format!(

@@ -93,7 +93,8 @@ impl RelayLogin {
         }
         let from = parsed_or("/from", &self.from, &file.from)?;
         let SmtpOptions { timeout, data_timeout, .. } = file.smtp;
-        let (host, port) = (self.host.clone(), self.port.into());
+        let host = self.host.clone();
+        let port = self.port.into();
         Ok(MailOptions {
             transport: MailTransport::Smtp,
             from,
@@ -137,7 +138,8 @@ impl Route {
         let senders = [&self.options.from].into_iter().chain(&self.options.bulk_from.0);
         let senders: Vec<_> = senders.map(|sender| &sender.mailbox.email).collect();
         server.test(&senders).await.map_err(|error| {
-            let (code, address) = (error.code, server.address());
+            let code = error.code;
+            let address = server.address();
             let remedy = match code {
                 "smtp_login" => "refuses the login: check user and password",
                 "smtp_tls" | "smtp_no_starttls" => {

@@ -24,7 +24,8 @@ pub(super) fn render(
     waiting: Waiting,
     awaited: &[Order],
 ) -> Email {
-    let (locale, name) = (shop.locale(language), shop.name.as_str());
+    let locale = shop.locale(language);
+    let name = shop.name.as_str();
     let lists = [
         (text!(locale, "mail-digest-withdrawals"), waiting.withdrawals),
         (text!(locale, "mail-digest-to-ship"), waiting.to_ship),

@@ -25,7 +25,8 @@ impl FileTransport {
 
     /// Writes a mail as `<name>.eml`, as a whole or not at all. The same mail replaces its file.
     pub(super) async fn send(&self, name: &str, message: Vec<u8>) -> Result<(), MailError> {
-        let (folder, name) = (self.folder.clone(), name.to_owned());
+        let folder = self.folder.clone();
+        let name = name.to_owned();
         let written = tokio::task::spawn_blocking(move || write(&folder, &name, &message)).await;
         let written = written.unwrap_or_else(|error| Err(io::Error::other(error)));
         written.map_err(|error| MailError::server("disk").with_detail(&error))

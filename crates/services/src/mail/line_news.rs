@@ -27,7 +27,8 @@ impl Writer<'_> {
         let (l, PoolId::Sale(sale)) = (self.locale, entry.pool) else { return None };
         let draw = self.rows.get::<Draw>(sale)?;
         let place = i64::from(draw.shuffle()?.place_of(entry.lot?.index)) + 1;
-        let (place, entries) = (l.amount(place, 0), l.amount(draw.entries.into(), 0));
+        let place = l.amount(place, 0);
+        let entries = l.amount(draw.entries.into(), 0);
         let body = [
             text!(l, "mailing-not-drawn", name = name),
             text!(l, "mailing-not-drawn-place", place = place, entries = entries),
@@ -38,7 +39,8 @@ impl Writer<'_> {
 
     /// Renders the confirmation for a buyer who has joined a waitlist.
     pub(super) fn joined(&self, offer: &Offer, entry: &WaitlistEntry) -> Option<Written> {
-        let (l, name) = (self.locale, offer.name.as_str());
+        let l = self.locale;
+        let name = offer.name.as_str();
         let body = vec![
             Block::Text(text!(l, "mailing-joined", name = name, quantity = entry.quantity)),
             self.terms(offer, entry),
@@ -52,7 +54,9 @@ impl Writer<'_> {
     /// Renders the mail to the holder of a reminder about these changes of its sale. Returns `None` if they
     /// have canceled the reminder since.
     pub(super) fn new_plan(&self, offer: &Offer, details: &BTreeSet<Detail>) -> Option<Written> {
-        let (l, name, sale) = (self.locale, offer.name.as_str(), offer.sale.as_deref()?);
+        let l = self.locale;
+        let name = offer.name.as_str();
+        let sale = offer.sale.as_deref()?;
         let why = Block::Text(text!(l, "reminder-mail-why", shop = self.shop.name.as_str()));
         if sale.closed {
             let body = self.called_off(sale).into_iter().chain([why]).collect();
@@ -92,7 +96,8 @@ impl Writer<'_> {
     pub(super) fn rest_of_order(&self, offer: &Offer, about: About) -> Vec<Block> {
         let (l, About::Order(id)) = (self.locale, about) else { return Vec::new() };
         let Some(order) = self.rows.get::<Order>(id) else { return Vec::new() };
-        let (product, day) = (&offer.product, ships_from(&offer.product, offer.sale.as_deref()));
+        let product = &offer.product;
+        let day = ships_from(&offer.product, offer.sale.as_deref());
         let date = |day| l.calendar_date(&rfc3339::format_date(day));
         let moved = order.lines_left().filter(|line| {
             let is_sibling =
@@ -117,7 +122,8 @@ impl Writer<'_> {
 
     /// Renders the news that a sale will never open, with the reason if staff have given one.
     fn called_off(&self, sale: &Sale) -> Vec<Block> {
-        let (l, shop) = (self.locale, self.shop.name.as_str());
+        let l = self.locale;
+        let shop = self.shop.name.as_str();
         let id = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.id));
         let reason = self.rows.get::<Mailing>(id).and_then(|it| match &it.content {
             Content::CalledOff(reason) => {

@@ -91,8 +91,10 @@ impl Writer<'_> {
     fn of_mailing(&self, mail: &MailingMail) -> Option<Written> {
         let mailing = self.rows.get::<Mailing>(mail.mailing);
         let mailing = mailing.filter(|it| !it.has_replaced(mail) && !is_too_late(self.rows, it))?;
-        let (l, offer) = (self.locale, self.offer(mail.pool)?);
-        let (name, shop) = (offer.name.as_str(), self.shop.name.as_str());
+        let l = self.locale;
+        let offer = self.offer(mail.pool)?;
+        let name = offer.name.as_str();
+        let shop = self.shop.name.as_str();
         let entry = if let About::Entry(id) = mail.about {
             self.rows.get::<WaitlistEntry>(id)
         } else {
@@ -204,7 +206,8 @@ impl Writer<'_> {
     }
 
     fn place_ended(&self, entry: &WaitlistEntry) -> Option<Written> {
-        let (l, name) = (self.locale, self.offer(entry.pool)?.name);
+        let l = self.locale;
+        let name = self.offer(entry.pool)?.name;
         if let Some(removal) = self.rows.get::<EntryRemoval>(entry.id) {
             let reason = text!(l, "mail-order-reason", reason = self.texts.open(&removal.reason)?);
             let removed = text!(l, "mailing-removed", name = name.as_str());
@@ -234,8 +237,10 @@ impl Writer<'_> {
     /// Returns the sentence that tells a buyer about a changed detail of an offer, such as its
     /// price. Returns `None` if the detail has a notice of its own, or does not apply.
     fn change(&self, offer: &Offer, pool: PoolId, detail: Detail) -> Option<String> {
-        let (l, name, product, sale) =
-            (self.locale, offer.name.as_str(), &offer.product, offer.sale.as_deref());
+        let l = self.locale;
+        let name = offer.name.as_str();
+        let product = &offer.product;
+        let sale = offer.sale.as_deref();
         Some(match detail {
             Detail::Opening => {
                 text!(l, "mailing-postponed", name = name, time = self.time(sale?.opens_at))
@@ -300,7 +305,9 @@ impl Writer<'_> {
     /// Builds the mail block with the current purchase terms for a waiting list entry, such as
     /// price, shipping fee and time to pay.
     pub(super) fn terms(&self, offer: &Offer, entry: &WaitlistEntry) -> Block {
-        let (l, product, sale) = (self.locale, &offer.product, offer.sale.as_deref());
+        let l = self.locale;
+        let product = &offer.product;
+        let sale = offer.sale.as_deref();
         let price = sale.map_or(product.price, |sale| sale.price);
         let hold_ms = sale.and_then(|sale| sale.pay_within_ms);
         let hold_ms = hold_ms.unwrap_or_else(|| self.rows.settings().pay_within_ms);
@@ -349,12 +356,14 @@ impl Writer<'_> {
     /// Returns `None` if the entry is not in a draw.
     fn receipt(&self, entry: &WaitlistEntry) -> Option<Block> {
         let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return None };
-        let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));
+        let index = lot.index;
+        let leaf = tree::leaf(entry.id, &lot.salt);
         let draw =
             EntryDrawBody::of(lot, leaf, &self.keys.sign(&Statement::Entry { sale, index, leaf }));
         let receipt =
             json!({ "id": entry.id.to_string(), "sale_id": sale.to_string(), "draw": draw });
-        let (name, content) = ("receipt.json".to_owned(), format!("{receipt:#}\n"));
+        let name = "receipt.json".to_owned();
+        let content = format!("{receipt:#}\n");
         Some(Block::Attachment(File { name, media_type: "application/json", content }))
     }
 
@@ -373,7 +382,8 @@ impl Writer<'_> {
         };
         orders.retain(|order| has(order, |it| it.is_called_off || it.outlasts_call_off));
         let fate = |order: &Arc<Order>| {
-            let (name, payment) = (name_of(order), &order.payment);
+            let name = name_of(order);
+            let payment = &order.payment;
             let sum = |counts: &dyn Fn(&RefundEntry) -> bool| -> i64 {
                 payment.extra.refunds.iter().filter(|it| counts(it)).map(|it| it.amount).sum()
             };

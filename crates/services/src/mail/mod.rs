@@ -239,7 +239,8 @@ impl Mailer {
         let route = self.route();
         let message = route.message(effect, email)?;
         let attempt = Attempt::begin(&self.breaker).map_err(MailError::breaker_open)?;
-        let (_in_flight, began) = (InFlight::begin(&self.throttle), Instant::now());
+        let _in_flight = InFlight::begin(&self.throttle);
+        let began = Instant::now();
         let sent = match &route.transport {
             Transport::None => Err(MailError::not_configured()),
             Transport::File(folder) => folder.send(effect, message.formatted()).await,

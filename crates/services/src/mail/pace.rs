@@ -103,7 +103,8 @@ mod tests {
 
     #[test]
     fn bulk_rate_drops_to_half_the_quota_after_a_limit_and_then_recovers() {
-        let (mut pacer, start) = (Pacer::default(), Instant::now());
+        let mut pacer = Pacer::default();
+        let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
         assert_eq!(pacer.take(64, at(0)), 64);
         (0..50).for_each(|_| pacer.accepted(at(0), at(1)));

@@ -108,7 +108,8 @@ mod tests {
 
     #[test]
     fn only_a_mail_that_began_after_the_refusal_is_evidence() {
-        let (mut poison, start) = (PoisonDetector::default(), Instant::now());
+        let mut poison = PoisonDetector::default();
+        let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
         let unclear = || classify(Step::Content, 554, "no").in_transaction();
         assert_eq!(poison.failed(("a", "a"), unclear(), at(1)).cause, Cause::Setup);
@@ -122,7 +123,8 @@ mod tests {
     /// A rolling quota lets a mail through now and then.
     #[test]
     fn a_quota_never_fails_a_mail() {
-        let (mut poison, start) = (PoisonDetector::default(), Instant::now());
+        let mut poison = PoisonDetector::default();
+        let start = Instant::now();
         let errors = [0, 2, 4].map(|seconds| {
             let now = start + Duration::from_secs(seconds);
             let quota = classify(Step::Content, 550, "5.4.5 Daily limit").in_transaction();
@@ -138,7 +140,8 @@ mod tests {
 
     #[test]
     fn refusals_become_relay_wide_only_after_several_recipients_and_a_delay() {
-        let (mut poison, start) = (PoisonDetector::default(), Instant::now());
+        let mut poison = PoisonDetector::default();
+        let start = Instant::now();
         let mut refuse = |recipient, seconds| {
             let error = classify(Step::Recipient, 450, "4.2.1 later").in_transaction();
             let now = start + Duration::from_secs(seconds);

@@ -61,7 +61,8 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
             ("mail-sign-in-code-subject", body)
         }
         Template::WithdrawalCode { code } => {
-            let (intro, outro) = ("mail-withdrawal-code-intro", "mail-withdrawal-code-outro");
+            let intro = "mail-withdrawal-code-intro";
+            let outro = "mail-withdrawal-code-outro";
             (
                 "mail-withdrawal-code-subject",
                 vec![text(intro), Block::Code(code.clone()), text(outro)],
@@ -108,7 +109,8 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
             ("mail-api-key-subject", body)
         }
         Template::EmailChangeCode { code } => {
-            let (intro, outro) = ("mail-email-change-code-intro", "mail-email-change-code-outro");
+            let intro = "mail-email-change-code-intro";
+            let outro = "mail-email-change-code-outro";
             let body = vec![text(intro), Block::Code(code.clone()), text(outro)];
             ("mail-email-change-code-subject", body)
         }

@@ -126,7 +126,9 @@ impl Reply {
     /// numbers: `(7, 1)` for `5.7.1`. Returns `None` if there is no such code.
     fn status(&self) -> Option<(u16, u16)> {
         let mut numbers = self.0.split(' ').next()?.split('.').map(|part| part.parse().ok());
-        let (_class, subject, detail) = (numbers.next()??, numbers.next()??, numbers.next()??);
+        let _class = numbers.next()??;
+        let subject = numbers.next()??;
+        let detail = numbers.next()??;
         Some((subject, detail))
     }
 

@@ -113,7 +113,8 @@ fn escape_encoded_words(text: &str) -> Option<String> {
     if !text.contains("=?") {
         return None;
     }
-    let (mut words, mut rest) = (Vec::new(), text);
+    let mut words = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let (word, later) = rest.split_at(rest.floor_char_boundary(WORD_BYTES_MAX));
         words.push(format!("=?utf-8?b?{}?=", STANDARD.encode(word)));

@@ -38,7 +38,8 @@ impl FromStr for Sender {
         let mailbox = text.parse::<Mailbox>().ok();
         // A server may refuse non-ASCII characters in an address, and then every mail would fail.
         let mailbox = mailbox.filter(|found| {
-            let (user, domain) = (found.email.user(), found.email.domain());
+            let user = found.email.user();
+            let domain = found.email.domain();
             user.is_ascii() && domain.is_ascii() && !text.contains(char::is_control)
         });
         let expected = "use for example Shop <no-reply@shop.example>, with an address in ASCII";

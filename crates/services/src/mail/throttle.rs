@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn it_falls_to_what_the_server_serves_and_recovers_after_a_quiet_time() {
-        let (mut throttle, now) = (Throttle::new(16), Instant::now());
+        let mut throttle = Throttle::new(16);
+        let now = Instant::now();
         assert_eq!(throttle.allowed(now), 16);
         (0..16).for_each(|_| throttle.begin());
         for _ in 0..12 {

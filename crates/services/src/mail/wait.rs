@@ -46,7 +46,8 @@ impl CodeWait {
     pub fn seconds(&self, node: &Node) -> Option<u32> {
         let mut kept = self.0.lock();
         if kept.is_none_or(|(at, _)| at.elapsed() >= PERIOD) {
-            let (last, now) = (kept.map(|it| it.1).unwrap_or_default(), node.log_time());
+            let last = kept.map(|it| it.1).unwrap_or_default();
+            let now = node.log_time();
             let queue = node.read(|rows| Queue::read(rows, last.at, now)).ok()?;
             *kept = Some((Instant::now(), last.next(queue, now)));
         }

@@ -30,7 +30,8 @@ impl Findings {
             Reply::Other => sees_shop,
             Reply::Silent => names.was_reached(node, &it.ip.to_string()),
         };
-        let (mut faults, mut advice) = (Vec::new(), Vec::new());
+        let mut faults = Vec::new();
+        let mut advice = Vec::new();
         for probe in probes {
             let name = &probe.name;
             if probe.addresses.is_empty() {
@@ -88,7 +89,8 @@ mod tests {
     #[test]
     fn only_an_address_that_this_node_can_judge_raises_the_alarm() {
         let fault = |what: &str| (Some(format!("shop.example: 203.0.113.1 {what}")), 0);
-        let (this, another) = ("203.0.113.1", "203.0.113.2");
+        let this = "203.0.113.1";
+        let another = "203.0.113.2";
         assert_eq!(judge(Shop, Shop, &[]), (None, 0));
         assert_eq!(judge(Silent, Silent, &[(1, another), (2, this)]), (None, 1));
         assert_eq!(judge(Other, Other, &[]), (None, 1));

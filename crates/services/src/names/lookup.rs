@@ -89,7 +89,8 @@ mod tests {
             ("", "127.0.0.5", "127.0.1.1"),
             ("127.0.0.5", "127.0.0.5", "127.0.0.5"),
         ] {
-            let (own, hosts) = (set("127.0.1.1"), Vec::from_iter(set(hosts)));
+            let own = set("127.0.1.1");
+            let hosts = Vec::from_iter(set(hosts));
             assert_eq!(without_overrides(own.clone(), &own, set(in_dns), &hosts), set(expected));
         }
     }

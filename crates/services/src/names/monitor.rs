@@ -57,7 +57,8 @@ impl Site {
     /// Returns whether `www.NAME` resolves, and only to addresses that `name` also has. Returns
     /// `false` if `name` itself begins with `www.`.
     pub(super) async fn shares_hosts_with_www(node: &Node, name: &str) -> bool {
-        let (hosts, www) = (member_addresses(node).await, format!("www.{name}"));
+        let hosts = member_addresses(node).await;
+        let www = format!("www.{name}");
         let (own, of_www) = tokio::join!(addresses_of(name, &hosts), addresses_of(&www, &hosts));
         !name.starts_with("www.") && !of_www.is_empty() && of_www.is_subset(&own)
     }
@@ -85,7 +86,8 @@ pub async fn create_list(site: &Site, node: &Node) -> bool {
 /// Checks whether each of the shop's DNS names leads to this shop, and returns the results in the
 /// list's order. The results are cached, and recent ones for the same names are reused.
 pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameProbe> {
-    let (asked_at, mut latest) = (Instant::now(), site.latest.lock().await);
+    let asked_at = Instant::now();
+    let mut latest = site.latest.lock().await;
     if let Some((begun_at, probes)) = &*latest
         && *begun_at + REUSE_TIME >= asked_at
         && probes.iter().map(|it| &it.name).eq(names.all.iter().map(|it| &it.name))
@@ -140,9 +142,11 @@ fn is_active(site: &Site, node: &Node) -> bool {
 /// While `is_active` is false, nothing is probed, and the leader clears any fault. Does nothing
 /// until the list of names is stored. Never returns.
 pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
-    let (mut probed_at, mut probed_for) = (Millis::default(), None);
+    let mut probed_at = Millis::default();
+    let mut probed_for = None;
     // Whether the previous probe has failed, and whether all members served at that time.
-    let (mut has_failed, mut were_serving) = (false, true);
+    let mut has_failed = false;
+    let mut were_serving = true;
     loop {
         sleep(TICK).await;
         let Ok(Some(names)) = node.read(|rows| rows.get::<ShopNames>(())) else { continue };

@@ -82,7 +82,8 @@ impl Prober {
             join_all(calls).await.into_iter().flatten().collect::<Vec<_>>()
         };
         let check = async |ip| {
-            let (http, https) = ([self.own_ports[0], ports[0]], [self.own_ports[1], ports[1]]);
+            let http = [self.own_ports[0], ports[0]];
+            let https = [self.own_ports[1], ports[1]];
             let secure = async {
                 if self.checks_https { Some(ask(ip, "https", https).await) } else { None }
             };
@@ -132,7 +133,8 @@ impl NameProbe {
     /// Describes how the probe of one address failed; `None` if it succeeded. If HTTP and HTTPS
     /// failed in different ways, only the HTTP failure is described.
     pub(super) fn failure_of(&self, address: &AddressProbe) -> Option<String> {
-        let (ip, [http, https]) = (address.ip, self.ports);
+        let ip = address.ip;
+        let [http, https] = self.ports;
         let describe = |reply: Reply, ports: String| match reply {
             Reply::Shop => None,
             Reply::Other => Some(format!("{ip} is not a node of this shop on port {ports}")),
@@ -156,7 +158,8 @@ impl NameProbe {
     pub fn challenge_problem(&self) -> Option<String> {
         let for_challenges = |it: &AddressProbe| AddressProbe { https: None, ..it.clone() };
         let addresses = self.addresses.iter().map(for_challenges).collect();
-        let (problem, name) = (Self { addresses, ..self.clone() }.problem()?, &self.name);
+        let problem = Self { addresses, ..self.clone() }.problem()?;
+        let name = &self.name;
         Some(if self.addresses.is_empty() {
             format!("{problem}: add a DNS record for each host")
         } else {

@@ -333,7 +333,8 @@ mod tests {
     fn an_attempt_from_before_it_opened_changes_nothing() {
         let now = Instant::now();
         let mut breaker = Breaker::default();
-        let (slow, slower) = (breaker.admit(now).unwrap(), breaker.admit(now).unwrap());
+        let slow = breaker.admit(now).unwrap();
+        let slower = breaker.admit(now).unwrap();
         for _ in 0..FAILURES_MAX {
             assert_eq!(attempt(&mut breaker, Verdict::Failed, now), Ok(()));
         }

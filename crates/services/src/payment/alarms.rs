@@ -18,7 +18,8 @@ const COUNTED_MAX: usize = 100;
 pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     let page = rows.payments(Attention::Review, Direction::Ascending, None, COUNTED_MAX);
     let first = page.items.first()?;
-    let (payment, review) = (first.payment_id(), first.payment.extra.review?.as_str());
+    let payment = first.payment_id();
+    let review = first.payment.extra.review?.as_str();
     let more = others(&page);
     let remedy = review_remedy(first)
         .map(|it| format!(". {}", it.trim_end_matches('.')))
@@ -36,7 +37,8 @@ pub fn review_remedy(order: &Order) -> Option<String> {
 pub fn refund_held(rows: &ReadView, _: Millis) -> Option<String> {
     let filter = OrderFilter { concerns: Some(&[Concern::RefundHeld]), ..OrderFilter::default() };
     let page = rows.orders(filter, Direction::Ascending, None, COUNTED_MAX);
-    let (first, more) = (page.items.first()?.payment_id(), others(&page));
+    let first = page.items.first()?.payment_id();
+    let more = others(&page);
     Some(format!(
         "the provider's balance is too low (insufficient_funds), so it holds a refund of {first}{more}"
     ))

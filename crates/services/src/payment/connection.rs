@@ -176,7 +176,9 @@ pub(crate) async fn find_orders(
     limit: usize,
     is_wanted: impl Fn(&Order) -> bool,
 ) -> Result<(usize, Option<Arc<Order>>), Failure> {
-    let (mut count, mut newest, mut after) = (0, None, None);
+    let mut count = 0;
+    let mut newest = None;
+    let mut after = None;
     loop {
         let all = OrderFilter::default();
         let page =

@@ -30,7 +30,8 @@ pub(super) fn read_secrets(
     let text = read(key, path)?;
     let words = secret::lines(&text).flat_map(str::split_whitespace);
     // Words that are not keys, such as a comment, never match a signature and do no harm.
-    let (mut secrets, mut fault) = (Vec::new(), None);
+    let mut secrets = Vec::new();
+    let mut fault = None;
     for word in words {
         match secret::key(word) {
             Ok(found) => secrets.push(Zeroizing::new(found.to_owned())),

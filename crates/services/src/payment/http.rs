@@ -193,7 +193,8 @@ impl HttpClient {
     /// Returns a client for another URL, with the same address restrictions but without
     /// credentials. Its failures are not reported as incidents.
     pub(super) fn anonymous_at(&self, url: &WebUrl) -> Self {
-        let (tls, policy) = (self.tls.clone(), self.policy.clone());
+        let tls = self.tls.clone();
+        let policy = self.policy.clone();
         Self { url: url.clone(), tls, headers: HeaderMap::new(), policy, notes: Notes::default() }
     }
 
@@ -206,8 +207,10 @@ impl HttpClient {
         permit: &Permit<'_>,
         outgoing: Outgoing<'_>,
     ) -> Result<Reply, CallError> {
-        let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
-        let (was_keyed, is_wanted) = (outgoing.key.is_some(), outgoing.is_wanted);
+        let endpoint = outgoing.endpoint;
+        let url = self.url.with_path(outgoing.path);
+        let was_keyed = outgoing.key.is_some();
+        let is_wanted = outgoing.is_wanted;
         let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
         permit.set_explanation(None);
         permit.turn(endpoint).await;

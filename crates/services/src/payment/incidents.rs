@@ -125,7 +125,8 @@ async fn record(node: &Node, mut report: IncidentReport) -> Option<()> {
 
 /// Formats an incident as a sentence for the log and the alarm.
 pub(super) fn sentence(IncidentReport { provider, subject, code }: &IncidentReport) -> String {
-    let (name, code) = (provider.as_str(), code.as_deref().unwrap_or_default());
+    let name = provider.as_str();
+    let code = code.as_deref().unwrap_or_default();
     match subject.as_str() {
         KEY => format!(
             "{name} refuses the secret key of its connection or of payments.{name}.secret_file ({code})"

@@ -110,7 +110,8 @@ impl Channel {
             client_key: client_key.to_owned(),
             other_shop: None,
         };
-        let (configured, stored) = (gateway.map(account), RwLock::default());
+        let configured = gateway.map(account);
+        let stored = RwLock::default();
         let channel = Self { configured, stored, limiter, breakers: Default::default() };
         for kind in [CallKind::Create, CallKind::Confirm] {
             *channel.breaker(kind).lock() =
@@ -158,10 +159,12 @@ impl Providers {
         if let Some((key, what)) = options.contradiction() {
             return Err(PaymentSetupError::Contradiction { key, what });
         }
-        let (toss, stripe) = (&options.toss, &options.stripe);
+        let toss = &options.toss;
+        let stripe = &options.stripe;
         let toss = (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?;
         let stripe = (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?;
-        let (mut all, external) = (Self::of(options, toss, stripe), &options.external);
+        let mut all = Self::of(options, toss, stripe);
+        let external = &options.external;
         if !external.secret_file.is_empty() {
             let secret = credentials::read("payments.external.secret_file", &external.secret_file)?;
             all.links[usize::from(Provider::External.number())].configured =

@@ -183,7 +183,8 @@ impl PaymentOptions {
     /// Returns the key of the first payment setting that is invalid or lacks a setting that it
     /// depends on, and the reason. Returns `None` if all are valid.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
-        let (toss, stripe) = (&self.toss, &self.stripe);
+        let toss = &self.toss;
+        let stripe = &self.stripe;
         if self.external.url.is_empty() != self.external.secret_file.is_empty() {
             let what = "it needs payments.external.secret_file, and that needs it".to_owned();
             return Some(("payments.external.url", what));

@@ -139,7 +139,8 @@ impl Reconciler {
         if !self.node.is_leader() || !self.providers.offers(provider) {
             return Ok(Vec::new());
         }
-        let (now, number) = (self.node.log_time(), provider.number());
+        let now = self.node.log_time();
+        let number = provider.number();
         self.node.read(|rows| {
             let wanted =
                 rows.scan::<ReconciliationsWanted>((number, 0), (number, u32::MAX), WANTED_MAX);
@@ -316,7 +317,8 @@ impl Reconciler {
         }
         let is_missing = difference == Some(Difference::CaptureMissingHere);
         let record = if self.node.read(View::level)? < Level::SECOND {
-            let (provider_ref, amount) = (name.to_owned(), charge.kept());
+            let provider_ref = name.to_owned();
+            let amount = charge.kept();
             let settlement = Settlement::Captured { provider, provider_ref, amount };
             is_missing
                 .then_some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
@@ -377,7 +379,8 @@ impl Reconciler {
 }
 
 fn log(provider: Provider, day: u32, report: &Report) {
-    let (provider, day) = (provider.as_str(), day_text(day));
+    let provider = provider.as_str();
+    let day = day_text(day);
     for Finding { difference, provider_ref, payment, .. } in &report.findings {
         let difference = difference.as_str();
         tracing::error!(provider, day, %payment, provider_ref, "the payment provider's books differ: {difference}");

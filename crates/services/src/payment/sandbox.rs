@@ -85,7 +85,8 @@ impl Gateway for Sandbox {
             status: RefundStatus::Succeeded,
             failure_code: None,
         };
-        let (provider_ref, amount) = (name.to_owned(), capture.map_or(0, |it| it.amount));
+        let provider_ref = name.to_owned();
+        let amount = capture.map_or(0, |it| it.amount);
         let charge = Charge { provider_ref, amount, refunds: vec![made], dispute: None };
         Box::pin(ready(Ok(RefundResult::Charge(charge))))
     }

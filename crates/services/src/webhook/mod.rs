@@ -190,7 +190,8 @@ impl WebhookSender {
             let mut connection = Connection::open(url, tls, allowed).await?;
             (connection.send(url, request(endpoint, message)).await?, connection)
         };
-        let (status, wait) = (response.status(), retry_after(response.headers()));
+        let status = response.status();
+        let wait = retry_after(response.headers());
         if is_read(response.into_body()).await {
             *kept = Some(connection);
         }
@@ -201,8 +202,8 @@ impl WebhookSender {
     pub fn register_metrics(&self, rows: &ReadView, now: Millis, registry: &mut Registry) {
         let help = "Attempts of this node to deliver events to webhooks";
         registry.register("webhook_attempts", help, self.attempts.clone());
-        let (enabled, lags) =
-            (Family::<_, Gauge>::default(), Family::<_, Gauge<f64, AtomicU64>>::default());
+        let enabled = Family::<_, Gauge>::default();
+        let lags = Family::<_, Gauge<f64, AtomicU64>>::default();
         for webhook in View::rows::<Webhook>(rows, WebhookId::new(0), WEBHOOKS_MAX) {
             let Some(progress) = rows.get::<WebhookProgress>(webhook.id) else { continue };
             let next = rows.events(progress.after.revision, 2).items;

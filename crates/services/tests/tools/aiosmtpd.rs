@@ -68,7 +68,8 @@ async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
     assert!(succeeds(python, &install), "pip cannot install aiosmtpd");
     let CertifiedKey { cert, signing_key } =
         generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-    let (ca_file, key_file) = (here.path().join("ca.pem"), here.path().join("key.pem"));
+    let ca_file = here.path().join("ca.pem");
+    let key_file = here.path().join("key.pem");
     std::fs::write(&ca_file, pem("CERTIFICATE", cert.der())).unwrap();
     std::fs::write(&key_file, pem("PRIVATE KEY", &signing_key.serialize_der())).unwrap();
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/aiosmtpd_server.py");
@@ -121,7 +122,8 @@ async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
         ("unknown", ("smtp_refused", true, Cause::Mail), false),
         ("large", ("smtp_refused", true, Cause::Mail), false),
     ] {
-        let (sending, began) = (mailer(&options), Instant::now());
+        let sending = mailer(&options);
+        let began = Instant::now();
         // These could concern a single mail, so all mail is held only if they persist.
         let may_wait = matches!(user, "unverified" | "denied");
         loop {

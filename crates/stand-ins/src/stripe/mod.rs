@@ -203,8 +203,10 @@ impl Stripe {
     }
 
     fn add_refund(&mut self, id: &str, amount: i64, metadata: Value) -> Value {
-        let (intent, status) = (id.to_owned(), self.refund_status);
-        let (nth, created) = (self.refunds.len(), self.now);
+        let intent = id.to_owned();
+        let status = self.refund_status;
+        let nth = self.refunds.len();
+        let created = self.now;
         let refund_id = format!("{}_{nth}", sibling("re", id));
         self.add_to_list("refunds", refund_id.clone(), id, created);
         self.intents.get_mut(id).expect("a known intent").refunds.push(nth);

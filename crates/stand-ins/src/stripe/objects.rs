@@ -98,7 +98,8 @@ impl Stripe {
     /// Returns the charge of the intent `id` as JSON, with the intent's metadata. Omits `refunds`,
     /// which appear only when expanded.
     pub(super) fn charge_json(&self, id: &str) -> Value {
-        let (intent, refunded) = (&self.intents[id], self.refunded(id));
+        let intent = &self.intents[id];
+        let refunded = self.refunded(id);
         let params = &intent.params;
         let object = json!({
             "id": sibling("ch", id), "object": "charge", "payment_intent": id,

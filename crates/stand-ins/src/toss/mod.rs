@@ -116,7 +116,8 @@ impl Toss {
     /// and its event. Does not check the amount against the balance. A payment that was canceled in
     /// parts stays `PARTIAL_CANCELED` when its balance reaches 0. Panics if the payment is unknown.
     pub fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
-        let (now, transaction) = (korean_time(self.now), self.next_transaction());
+        let now = korean_time(self.now);
+        let transaction = self.next_transaction();
         let payment = self.payment(key);
         payment.balance -= amount;
         payment.cancels.push(json!({

@@ -82,7 +82,8 @@ impl ClientTls {
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots);
         let Some(cert) = &self.cert else { return Ok(config.with_no_client_auth()) };
-        let (chain, file) = (certificates("--cert", cert)?, self.cert_key.as_ref().unwrap_or(cert));
+        let chain = certificates("--cert", cert)?;
+        let file = self.cert_key.as_ref().unwrap_or(cert);
         let wrong = |why: String| unusable("--cert-key", file, &why);
         let text = read_pem(file).map_err(|why| wrong(format!("no private key: {why}")))?;
         let key = PrivateKeyDer::from_pem_slice(text.as_bytes())

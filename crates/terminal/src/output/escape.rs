@@ -61,7 +61,8 @@ mod tests {
     fn a_stream_is_escaped_wherever_it_is_cut() {
         let bytes = "\u{b7a8},\u{9b}2J\r\n\x1b\r.".as_bytes();
         for at in 0..bytes.len() {
-            let (mut lines, (first, second)) = (LineBuffer::default(), bytes.split_at(at));
+            let mut lines = LineBuffer::default();
+            let (first, second) = bytes.split_at(at);
             let text = [lines.push(first), lines.push(second), lines.finish()].concat();
             assert_eq!(text, "\u{b7a8},\\u009b2J\n\\u001b\\u000d.", "{at}");
         }

@@ -84,7 +84,8 @@ pub(crate) fn reopened(v: &Visit) -> Page {
 /// code. Also sets the test cookie that detects blocked cookies.
 fn code_page(v: &Visit, note: Option<&str>, problem: Option<&Problem>) -> Page {
     cookie_check::probe(v);
-    let (next, email) = (v.next(), v.form_value("email"));
+    let next = v.next();
+    let email = v.form_value("email");
     let kept = html! { (hidden("next", &next)) (intent::marker(v)) };
     let form = html! {
         form method="post" action="/login/code-session" {

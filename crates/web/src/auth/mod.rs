@@ -222,7 +222,8 @@ fn legal_notes(v: &Visit) -> Markup {
 }
 
 pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
-    let (email, name) = (v.form_value("email"), v.form_value("name"));
+    let email = v.form_value("email");
+    let name = v.form_value("name");
     if ["name", "phone", "code", "proof"].iter().all(|field| v.form_value(field).is_empty()) {
         let body = EmailRequest { email: email.to_owned() };
         return match v.send_public(op::request_email_verification(&body)).await {

@@ -30,7 +30,8 @@ pub(super) async fn submit(v: &Visit, sale_id: &str) -> Result<Page, PageError> 
     if v.form_value("format") == "csv" {
         return Ok(Page::Download { name: "access-codes.csv", body: csv(&batch).into() });
     }
-    let (title, count) = (text!(v, "console-codes-title"), batch.codes.len());
+    let title = text!(v, "console-codes-title");
+    let count = batch.codes.len();
     let body = html! {
         p { (text!(v, "console-codes-summary", count = count, uses = batch.uses)) " " (text!(v, "console-codes-once")) }
         textarea.secret readonly rows=(count.clamp(2, 12)) aria-label=(title) { (batch.codes.join("\n")) }

@@ -104,7 +104,8 @@ pub(super) fn to_request(
         let choice = limit_by.as_str().filter(|choice| *choice != "default");
         *limit_by = json!(choice.map(|choice| choice.split('-').collect::<Vec<_>>()));
     }
-    let (mode, entries_open_at) = (values.remove(MODE.0), values.remove(ENTRIES_OPEN_AT.0));
+    let mode = values.remove(MODE.0);
+    let entries_open_at = values.remove(ENTRIES_OPEN_AT.0);
     let is_changed = mode.is_some() || entries_open_at.is_some();
     let mode = mode.as_ref().unwrap_or_else(|| MODE.of(current));
     let opening = if let Some(randomness @ ("beacon" | "local")) = mode.as_str() {

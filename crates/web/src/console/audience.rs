@@ -46,13 +46,15 @@ pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<
     if !v.shop.level.has(Feature::Mailings) {
         return Ok(0);
     }
-    let (sales, products) = (all(v, op::list_sales()).await?, all(v, op::list_products()).await?);
+    let sales = all(v, op::list_sales()).await?;
+    let products = all(v, op::list_products()).await?;
     let in_sales = sales.iter().filter(|sale| counts(sale)).map(|sale| waiting(&sale.stock));
     Ok(in_sales.chain(products.iter().map(of_product)).sum())
 }
 
 async fn all<T: DeserializeOwned>(v: &Visit, list: Request<List<T>>) -> Result<Vec<T>, PageError> {
-    let (mut items, mut cursor) = (Vec::new(), None);
+    let mut items = Vec::new();
+    let mut cursor = None;
     for _ in 0..PAGES_MAX {
         let page = v.send(list.clone().page(100, cursor)).await?;
         items.extend(page.data);

@@ -29,7 +29,8 @@ async fn require_admin(v: &Visit) -> Result<(), PageError> {
 
 pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     require_admin(v).await?;
-    let (sale, page) = (v.send(op::get_sale(id)).await?, format!("/console/sales/{id}"));
+    let sale = v.send(op::get_sale(id)).await?;
+    let page = format!("/console/sales/{id}");
     if sale.called_off_at.is_some() || sale.parent_id.is_some() {
         return Ok(Page::Redirect(page));
     }

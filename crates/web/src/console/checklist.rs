@@ -22,7 +22,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
-    let (title, to) = (text!(v, "checklist-title"), v.form_value("to"));
+    let title = text!(v, "checklist-title");
+    let to = v.form_value("to");
     let body = MailTestRequest { to: to.to_owned() };
     match v.send(op::send_test_mail(&body)).await {
         Ok(test) => Ok(titled(&title, &list(v, to, Some(&test)).await?)),

@@ -91,7 +91,8 @@ pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
 /// kept. A product without a picture also gets the first one submitted. A colour whose field is
 /// missing is skipped; an invalid field is skipped and added to `errors`.
 pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Changes {
-    let (mut changes, mut cover) = (Changes::new(), None);
+    let mut changes = Changes::new();
+    let mut cover = None;
     for colour in colours(product) {
         let field = colour.field(v);
         if !v.form().contains_key(&field) {

@@ -81,7 +81,8 @@ fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
 /// Records that an order's return has arrived if `step` is `return-receipts`, and otherwise cancels
 /// the order. If that refunds money, first shows a page that asks for confirmation.
 pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
-    let (order, is_return) = (load(v, id).await?, step == "return-receipts");
+    let order = load(v, id).await?;
+    let is_return = step == "return-receipts";
     let applies =
         order.status == if is_return { OrderStatus::ReturnRequested } else { OrderStatus::Paid };
     let lines = order.lines.iter().zip(units_left(&order));
@@ -89,7 +90,8 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
         lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
     let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
     // A `restock` that is invalid or unanswered is left to `action::submit`, which shows the form again.
-    let (restock, path) = (form::flag(v, "restock"), format!("orders/{id}/{step}"));
+    let restock = form::flag(v, "restock");
+    let path = format!("orders/{id}/{step}");
     let is_asked = is_return || v.form().contains_key("restock");
     let is_unreadable = restock.is_err() || (is_asked && restock == Ok(None));
     if is_confirmed(v) || !applies || amount == 0 || is_unreadable {

@@ -29,8 +29,8 @@ fn why(v: &Visit, error: &PriceError, typed: &str, given: Option<&str>) -> Strin
         PriceError::Conflict => text!(v, "console-price-conflict", typed = typed),
         PriceError::Decimals(currency) => {
             let code = currency.as_str();
-            let (decimals, example) =
-                (u32::from(exponent(code).unwrap_or_default()), example(code));
+            let decimals = u32::from(exponent(code).unwrap_or_default());
+            let example = example(code);
             text!(v, "console-price-decimals", code = code, decimals = decimals, example = example)
         }
         PriceError::Ambiguous { currency, .. } => {
@@ -71,7 +71,8 @@ pub(super) fn percent_text(basis_points: u64) -> String {
 }
 
 fn format(minor: u64, exponent: u8) -> String {
-    let (unit, places) = (10_u64.pow(exponent.into()), usize::from(exponent));
+    let unit = 10_u64.pow(exponent.into());
+    let places = usize::from(exponent);
     if places == 0 {
         minor.to_string()
     } else {

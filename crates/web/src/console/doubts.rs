@@ -49,8 +49,8 @@ fn about_amount(v: &Visit, order: &OrderBody) -> Option<String> {
     let is_too_much = amount > order.total.amount.saturating_mul(TOTALS_MAX);
     let is_too_little =
         order.status == OrderStatus::PaymentPending && amount.saturating_mul(PARTS_MAX) <= due;
-    let (amount, total) =
-        (money(v, &MoneyBody { amount, ..order.total.clone() }), money(v, &order.total));
+    let amount = money(v, &MoneyBody { amount, ..order.total.clone() });
+    let total = money(v, &order.total);
     (is_too_much || is_too_little)
         .then(|| text!(v, "console-doubt-amount", amount = amount, total = total))
 }

@@ -32,7 +32,8 @@ fn id_of(line: &LineBody) -> &str {
 }
 
 pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, PageError> {
-    let (path, title) = (format!("orders/{id}/exchanges"), text!(v, "console-exchange"));
+    let path = format!("orders/{id}/exchanges");
+    let title = text!(v, "console-exchange");
     let problem = match is_form.then(|| action::send::<OrderBody>(v, &path)) {
         None => None,
         Some(sent) => match sent.await {

@@ -53,7 +53,8 @@ async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, Page
     let from = |revision: u64| {
         op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))
     };
-    let (mut events, mut cursor) = (Vec::new(), v.query_param("cursor"));
+    let mut events = Vec::new();
+    let mut cursor = v.query_param("cursor");
     for _ in 0..READS_MAX {
         let page = v.send(from(first).page(100, cursor.take())).await?;
         events.extend(page.data);

@@ -131,7 +131,8 @@ async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
         let reason = RevealRequest { reason: text!(v, "console-address-conflict-reason") };
         current = if_allowed(v, op::reveal_order(id, &reason)).await?.and_then(|it| it.address);
     }
-    let (now, mut values) = (json!(current), json!(v.form()));
+    let now = json!(current);
+    let mut values = json!(v.form());
     for (Field(name, _), _) in FIELDS {
         if current.is_some() && shown(name).is_some_and(|it| it.trim() == v.form_value(name)) {
             values[name] = now[name].clone();

@@ -125,7 +125,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// Shows a preview of the submitted refund, or sends it to the API once staff have confirmed.
 async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
-    let (amount, units) = (entered_amount(v, order)?, entered_units(v, order)?);
+    let amount = entered_amount(v, order)?;
+    let units = entered_units(v, order)?;
     let restock = form::flag(v, "restock").map_err(|why| invalid(v, "restock", why))?;
     if !is_confirmed(v) {
         let surplus = order.payment.surplus.as_ref().filter(|it| Some(it.amount) == amount);
@@ -155,7 +156,8 @@ fn preview<'o>(
     mut units: Vec<u32>,
     restock: Option<bool>,
 ) -> Result<Preview<'o>, PageError> {
-    let (all, left) = (units_left(order), &order.payment.refundable);
+    let all = units_left(order);
+    let left = &order.payment.refundable;
     if let Some(line) = units.iter().zip(&all).position(|(asked, left)| asked > left) {
         return Err(invalid_units(v, order, line));
     }
@@ -193,7 +195,8 @@ fn preview<'o>(
 /// Parses the form's refund amount into minor units, or returns `None` if it is blank. Fails if it
 /// is invalid, zero or not in the order's currency.
 fn entered_amount(v: &Visit, order: &OrderBody) -> Result<Option<i64>, PageError> {
-    let (typed, currency) = (v.form_value("amount"), &order.total.currency);
+    let typed = v.form_value("amount");
+    let currency = &order.total.currency;
     if typed.is_empty() {
         return Ok(None);
     }

@@ -71,7 +71,9 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// damaged ones. Refuses a form without any units, or with more than a line has coming back.
 /// Recording fails if the order has changed since the form was rendered.
 async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
-    let (mut good, mut damaged, mut errors) = (Vec::new(), Vec::new(), Errors::default());
+    let mut good = Vec::new();
+    let mut damaged = Vec::new();
+    let mut errors = Errors::default();
     for (at, line) in order.lines.iter().enumerate() {
         let mut read = |name: &str, most: u32| {
             let typed = v.optional_form_value(&format!("{name}{at}"));

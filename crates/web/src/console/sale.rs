@@ -55,8 +55,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let ships_from = sale.ships_from.as_ref().or_else(|| product.as_ref()?.ships_from.as_ref());
     let cluster = if_allowed(v, op::get_cluster().local()).await?;
     let numbers = sale.stock.numbers;
-    let (sold, held, available) =
-        (numbers.map(|it| it.sold), numbers.map(|it| it.held), numbers.map(|it| it.available));
+    let sold = numbers.map(|it| it.sold);
+    let held = numbers.map(|it| it.held);
+    let available = numbers.map(|it| it.available);
     let mut sample = json!({ "sold": sold, "held": held, "available": available });
     if let Some(cluster) = &cluster {
         sample["node"] = json!(cluster.node);

@@ -204,7 +204,8 @@ fn qr_code(text: &str, label: &str) -> Markup {
     let mut dark = String::new();
     for (x, y) in (0..qr.size()).flat_map(|y| (0..qr.size()).map(move |x| (x, y))) {
         if qr.get_module(x, y) {
-            let (x, y) = (x + QUIET_ZONE, y + QUIET_ZONE);
+            let x = x + QUIET_ZONE;
+            let y = y + QUIET_ZONE;
             write!(dark, "M{x} {y}h1v1h-1z").expect("a string takes any text");
         }
     }

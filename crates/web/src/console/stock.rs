@@ -75,7 +75,8 @@ pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
     let Numbers { stocked, sold, held, available, .. } = numbers;
     let label = text!(v, "console-stock-summary", sold = sold, held = held, available = available);
     let part = |units: u64| units.saturating_mul(1000) / stocked.max(1);
-    let (sold, held) = (part(sold), part(held));
+    let sold = part(sold);
+    let held = part(held);
     html! {
         svg.bar viewBox="0 0 1000 10" preserveAspectRatio="none" role="img" aria-label=(label) {
             rect.sold width=(sold) height="10" {}

@@ -62,7 +62,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// Reorders a product's variants by the positions in the submitted form. Submitting it twice is
 /// harmless.
 async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<ProductBody, PageError> {
-    let (mut rows, mut errors) = (Vec::new(), Errors::default());
+    let mut rows = Vec::new();
+    let mut errors = Errors::default();
     for row in 0..VARIANTS_MAX {
         let [variant, position] = row_fields(row).map(|name| v.form_value(&name));
         if !variant.is_empty() {

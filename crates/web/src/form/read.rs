@@ -57,7 +57,8 @@ where
     T: TryFrom<u64> + PartialOrd + ToString,
 {
     number::count_as(typed).ok().filter(|count| range.contains(count)).ok_or_else(|| {
-        let (min, max) = (range.start().to_string(), range.end().to_string());
+        let min = range.start().to_string();
+        let max = range.end().to_string();
         text!(v, "field-number-range", min = min, max = max)
     })
 }

@@ -47,7 +47,8 @@ pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
 /// Returns the address in the submitted form like [`complete`], but first asks the buyer about an implausible
 /// one: it fails with the doubts as errors. Sending the same address again keeps it.
 pub(super) fn confirmed(v: &Visit) -> Result<DeliveryAddress, PageError> {
-    let (address, mut errors) = (entered(v, None), missing_fields(v));
+    let address = entered(v, None);
+    let mut errors = missing_fields(v);
     if v.form_value(QUESTIONED) != fingerprint(&address) {
         let country = v.locale.country(v.form_value("country"));
         for doubt in doubts(&address) {

@@ -81,7 +81,8 @@ pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
 /// Handles the buy form: orders one sale or product, and redirects to the order. Asks the buyer
 /// first if the price has changed, or if the order may repeat an unfinished one.
 pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
-    let (target, quantity) = (target(v)?, quantity(v)?);
+    let target = target(v)?;
+    let quantity = quantity(v)?;
     let shown = shown_subtotal(v, quantity)?;
     let is_sale = url::is_sale(target);
     let body = |address_id, address_later, expected_total| NewOrder {
@@ -171,7 +172,8 @@ pub(super) async fn order(
     }
     // Only the shipping fee differs from what this node expected. Retry, so that the buyer does not
     // lose the units.
-    let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
+    let key = format!("{key}-fee");
+    let second = |id, later| request(id, later, Some(total.clone()));
     let order = post_order(v, &key, address, second).await?;
     Ok(placed(&order))
 }
@@ -189,7 +191,8 @@ pub(super) fn price_changed(v: &Visit, old: &MoneyBody, new: &MoneyBody) -> Page
 fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyBody) -> Page {
     let amount = subtotal.amount.checked_div(quantity.into()).unwrap_or_default();
     let price = MoneyBody { amount, currency: subtotal.currency.clone() };
-    let (title, target) = (text!(v, "buy-price-changed"), v.form_value("target"));
+    let title = text!(v, "buy-price-changed");
+    let target = v.form_value("target");
     let no_shipping = !v.form_value("no_shipping").is_empty();
     let body = html! {
         section.notice data-code="price_changed" {
@@ -254,7 +257,8 @@ pub(super) async fn post_with_address<T: Object>(
     address: Option<&Destination>,
     request: impl Fn(Option<String>, bool) -> Request<T>,
 ) -> Result<Typed<T>, PageError> {
-    let (id, is_later) = (address.map(|it| it.address_id.clone()), address.is_none());
+    let id = address.map(|it| it.address_id.clone());
+    let is_later = address.is_none();
     // Neither of these refusals uses up the key.
     match v.send_typed(request(id, is_later).key(key)).await {
         // Feature level 1 has no late addresses.

@@ -88,7 +88,8 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders the home page's cover picture and introduction, if the shop has any.
 fn introduction(v: &Visit) -> Markup {
-    let (intro, cover) = (&v.shop.details.intro, v.shop.details.cover.as_ref());
+    let intro = &v.shop.details.intro;
+    let cover = v.shop.details.cover.as_ref();
     let cover = cover.and_then(|id| id.parse().ok()).map(image::path);
     html! { @if intro.is_some() || cover.is_some() {
         div.cover {

@@ -90,8 +90,8 @@ pub(super) fn choices(
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
         }
     };
-    let (has_provider, is_suspended) =
-        (!buttons.0.is_empty(), methods.iter().any(|it| it.suspended));
+    let has_provider = !buttons.0.is_empty();
+    let is_suspended = methods.iter().any(|it| it.suspended);
     let instructions = v.shop.details.payment_instructions.as_ref();
     let transfer = instructions.map(|it| transfer::offer(v, order, it, !has_provider));
     let providers = html! {
@@ -257,7 +257,8 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
         return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }
     // The app of a bank may return to another browser.
-    let (tokens, has_pass) = (v.tokens(), payment_pass::is_valid(v, id, key));
+    let tokens = v.tokens();
+    let has_pass = payment_pass::is_valid(v, id, key);
     if !has_pass && tokens.access.or(tokens.refresh).is_none() {
         return Err(PageError::Unauthenticated);
     }

@@ -68,7 +68,8 @@ pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
 
 /// Loads the newest public products, up to `PRODUCT_PAGES_MAX` pages.
 async fn products(v: &Visit) -> Result<Vec<ProductBody>, PageError> {
-    let (mut products, mut cursor) = (Vec::new(), None::<String>);
+    let mut products = Vec::new();
+    let mut cursor = None::<String>;
     for _ in 0..PRODUCT_PAGES_MAX {
         let page = v.send_public(op::list_products().page(PAGE_SIZE, cursor)).await?;
         products.extend(page.data);

@@ -27,7 +27,8 @@ pub(super) async fn change<T: DeserializeOwned>(
     request: impl FnOnce(Option<Password>, Option<String>) -> Request<T>,
 ) -> Result<Option<Page>, PageError> {
     let user = v.send(op::get_me()).await?;
-    let (email, is_form) = (user.email.as_deref().unwrap_or_default(), v.method() == Method::POST);
+    let email = user.email.as_deref().unwrap_or_default();
+    let is_form = v.method() == Method::POST;
     let page = |note: Option<String>, problem: Option<&Problem>| {
         let form = html! {
             @if let Some(note) = note { p { (note) } }

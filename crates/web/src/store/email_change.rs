@@ -46,7 +46,8 @@ fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {
 /// Confirms a change of e-mail address with the submitted code, and redirects to the account. Shows
 /// the form again if the code is refused.
 pub(super) async fn confirm(v: &Visit) -> Result<Page, PageError> {
-    let (email, code) = (v.form_value("email").to_owned(), v.form_value("code").to_owned());
+    let email = v.form_value("email").to_owned();
+    let code = v.form_value("code").to_owned();
 
     match v.send(op::confirm_email_change(&CodeRequest { email, code })).await {
         Ok(_) => Ok(Page::Redirect("/account".to_owned())),

@@ -15,7 +15,8 @@ const PAGES: [&str; 4] = ["terms", "privacy", "returns", "seller"];
 /// Returns the translated title of a legal page such as `terms`, or `None` if the shop has no
 /// content for it.
 fn title(v: &Visit, name: &str) -> Option<String> {
-    let (pages, seller) = (&v.shop.details.pages, &v.shop.details.seller);
+    let pages = &v.shop.details.pages;
+    let seller = &v.shop.details.seller;
     match name {
         "terms" if pages.terms.is_some() => Some(text!(v, "legal-terms")),
         "privacy" if pages.privacy.is_some() => Some(text!(v, "legal-privacy")),
@@ -28,7 +29,8 @@ fn title(v: &Visit, name: &str) -> Option<String> {
 /// Renders the legal page `name`: `terms`, `privacy`, `returns` or `seller`. Fails with `NotFound`
 /// if the shop has no content for it.
 pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
-    let (title, pages) = (title(v, name).ok_or(PageError::NotFound)?, &v.shop.details.pages);
+    let title = title(v, name).ok_or(PageError::NotFound)?;
+    let pages = &v.shop.details.pages;
     let text = match name {
         "terms" => pages.terms.as_deref(),
         "privacy" => pages.privacy.as_deref(),

@@ -31,7 +31,8 @@ pub(crate) fn is_shared(error: &PageError) -> bool {
 /// Checks whether the submitted purchase is sold out, without placing an order. Returns `Some` if
 /// so, and `None` if the form needs normal handling.
 pub(crate) async fn refuse(v: &Visit) -> Option<()> {
-    let (target, quantity) = (buy::target(v).ok()?, buy::quantity(v).ok()?);
+    let target = buy::target(v).ok()?;
+    let quantity = buy::quantity(v).ok()?;
     let sale = target.parse().map(PoolId::Sale);
     let target = sale.or_else(|_| target.parse().map(PoolId::Product)).ok()?;
     let line = RequestedLine { target, quantity };

@@ -93,7 +93,8 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// their login lasts until the opening. Redirects to the sale unless it is scheduled or paused.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
-    let (page, path) = (url::page_of(&sale.id), path(&sale.id));
+    let page = url::page_of(&sale.id);
+    let path = path(&sale.id);
     let is_early = matches!(sale.state, SaleState::Scheduled | SaleState::Paused);
     if !is_early || !v.shop.offers(op::get_reminder::OPERATION) {
         return Ok(Page::Redirect(v.offer_url(&page, None)));
@@ -138,7 +139,8 @@ fn outlook(v: &Visit, sale: &SaleBody, reminder: Option<&ReminderBody>) -> (Stri
     let Some(reminder) = reminder else {
         return (text!(v, "reminder-none"), text!(v, "reminder-none-hint"));
     };
-    let (booked, no_mail) = (text!(v, "reminder-booked"), text!(v, "reminder-no-mail"));
+    let booked = text!(v, "reminder-booked");
+    let no_mail = text!(v, "reminder-no-mail");
     match reminder.status {
         ReminderStatus::Scheduled if sale.opening.is_draw() => {
             (booked, text!(v, "reminder-scheduled-draw"))

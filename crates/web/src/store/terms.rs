@@ -153,7 +153,8 @@ fn current(
 
 /// Says how long a buyer has to order and to pay after a click on the buy button. `seconds` is the time to pay.
 pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
-    let (hold, time) = (v.shop.short_hold_seconds, v.locale.span(seconds));
+    let hold = v.shop.short_hold_seconds;
+    let time = v.locale.span(seconds);
     if v.shop.level.has(Feature::ShortHolds) && hold < seconds {
         text!(v, "conditions-order-soon", hold = v.locale.span(hold), time = time)
     } else {
@@ -164,7 +165,8 @@ pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
 /// Says how long a buyer has to order and to pay once it is their turn. `seconds` is the time to pay. The entrant
 /// of a draw has all of it to order.
 pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
-    let (hold, time) = (TURN_HOLD_MS / 1_000, v.locale.span(seconds));
+    let hold = TURN_HOLD_MS / 1_000;
+    let time = v.locale.span(seconds);
     if v.shop.level.has(Feature::ShortHolds) && !is_entrant && hold < seconds {
         text!(v, "conditions-turn-soon", hold = v.locale.span(hold), time = time)
     } else {

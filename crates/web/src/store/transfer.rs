@@ -55,8 +55,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     if !is_open || lacks_name || v.shop.details.payment_instructions.is_none() {
         return Ok(Page::Redirect(url::order(id)));
     }
-    let (title, progress) =
-        (text!(v, "order-next-order-by-transfer"), progress::section(v, &order).await);
+    let title = text!(v, "order-next-order-by-transfer");
+    let progress = progress::section(v, &order).await;
     let body = html! {
         div.narrow.unpaid {
             h1 { (title) }

@@ -33,7 +33,8 @@ pub(super) fn has_room(sale: &SaleBody) -> bool {
 
 /// Handles the form that joins a waitlist or enters a draw.
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
-    let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
+    let target = target(v)?;
+    let room = v.form_value(ROOM_FIELD);
     if v.is_resumed
         && url::is_sale(target)
         && let Some(shown) = shown_subtotal(v, 1)?

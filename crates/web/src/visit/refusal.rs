@@ -65,7 +65,8 @@ fn is_stale_page(code: Code) -> bool {
 }
 
 fn for_buyers(v: &Visit, code: Code) -> Option<String> {
-    let (has_sizes, is_store) = (v.chosen_variant().is_some(), v.home() == "/");
+    let has_sizes = v.chosen_variant().is_some();
+    let is_store = v.home() == "/";
     Some(match code {
         Code::SoldOut if v.form_value("from_other_sale") == "false" => {
             text!(v, "console-try-other-sale")

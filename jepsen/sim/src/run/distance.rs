@@ -42,7 +42,8 @@ pub fn run(config: &Config, is_busy: bool, verbose: bool) -> anyhow::Result<Stri
     let mut shop = Shop::open(run)?;
     let all = [0, 1, 2];
     let busy: &[usize] = if is_busy { &all } else { &[] };
-    let (leader, elections) = (shop.leader()?, shop.run.observer.elections);
+    let leader = shop.leader()?;
+    let elections = shop.run.observer.elections;
 
     shop.sell(busy, PHASE)?;
     ensure!(shop.run.observer.elections == elections, "an election without a fault");
@@ -111,7 +112,8 @@ impl Shop {
     /// Advances the simulation by `span`, while buyers arrive at `nodes` in turn.
     fn sell(&mut self, nodes: &[usize], span: Duration) -> anyhow::Result<()> {
         let time = self.run.cluster.time.clone();
-        let (end, mut next) = (time.now() + ns(span), time.now());
+        let end = time.now() + ns(span);
+        let mut next = time.now();
         while time.now() < end {
             if time.now() >= next && !nodes.is_empty() {
                 next += ns(ARRIVAL);
@@ -125,7 +127,8 @@ impl Shop {
     /// Spawns a buyer who places an order at the node `at`, and then lists their orders.
     fn visit(&mut self, at: usize) {
         self.arrived += 1;
-        let (number, token) = (self.arrived, &self.tokens[self.arrived % self.tokens.len()]);
+        let number = self.arrived;
+        let token = &self.tokens[self.arrived % self.tokens.len()];
         let body = json!({"lines": [{"product_id": self.product, "quantity": 1}]});
         let requests = [
             Request::post("/v1/orders", token, &format!("order-{number}"), body),

@@ -277,11 +277,13 @@ impl Run {
         context.over.store(true, Ordering::Relaxed);
         let made = context.workload.lock().as_ref().map(|w| (w.sales(), w.products()));
         let (sales, products) = made.unwrap_or_default();
-        let (mut last, for_staff) = (client(20_001), staff.clone());
+        let mut last = client(20_001);
+        let for_staff = staff.clone();
         self.job("what is unpaid is settled", CLOSE_LIMIT, async move {
             final_phase::settle_all(&mut last, &for_staff).await
         })?;
-        let (mut last, for_staff) = (client(20_003), staff.clone());
+        let mut last = client(20_003);
+        let for_staff = staff.clone();
         self.job("nobody is asked for money any more", CLOSE_LIMIT, async move {
             final_phase::settle_payments(&mut last, &for_staff).await
         })?;
@@ -289,8 +291,10 @@ impl Run {
             .chunks(sales.len().div_ceil(SELLERS).max(1))
             .zip(20_010..)
             .map(|(sales, number)| {
-                let (mut seller, staff) = (client(number), staff.clone());
-                let (sales, fresh) = (sales.to_vec(), fresh.clone());
+                let mut seller = client(number);
+                let staff = staff.clone();
+                let sales = sales.to_vec();
+                let fresh = fresh.clone();
                 self.client_runtime.runtime.spawn(async move {
                     final_phase::sell_out(&mut seller, &staff, &sales, &fresh).await
                 })
@@ -303,7 +307,8 @@ impl Run {
             Ok(())
         })?;
         context.recorder.record_event(SOLD_OUT_PHASE, Value::Null);
-        let (mut last, to) = (client(20_002), dir.to_owned());
+        let mut last = client(20_002);
+        let to = dir.to_owned();
         self.job("every node is dumped", CLOSE_LIMIT, async move {
             let left_out = &buyers.product;
             final_phase::dump(&mut last, &staff, nodes, &sales, &products, left_out, &to).await

@@ -80,7 +80,8 @@ impl Netns {
 
     /// Takes a node off the bridge, or puts it back. Its own interface stays up.
     pub(super) fn set_plugged(&self, at: usize, is_plugged: bool) -> anyhow::Result<()> {
-        let (wire, bridge) = (wire(self.run, at), bridge(self.run));
+        let wire = wire(self.run, at);
+        let bridge = bridge(self.run);
         let master: &[&str] = if is_plugged { &["master", &bridge] } else { &["nomaster"] };
         sh(&[&["ip", "link", "set", &wire], master].concat()).map(drop)
     }
@@ -139,7 +140,8 @@ impl Network for Netns {
         if shape != only_loss {
             bail!("namespaces only lose packets: delay, bandwidth and stall need --network proxy");
         }
-        let (source, percent) = (address(self.run, from), shape.loss_percent);
+        let source = address(self.run, from);
+        let percent = shape.loss_percent;
         let probability = format!("0.{percent:02}");
         let rule =
             format!("-s {source} -m statistic --mode random --probability {probability} -j DROP");
@@ -212,8 +214,10 @@ fn set_up(run: u32, nodes: usize) -> Vec<Vec<String>> {
     record_event(format!("ip addr add {host}/24 dev {bridge}"));
     record_event(format!("ip link set {bridge} up"));
     for at in 0..nodes {
-        let (space, own) = (space(run, at), address(run, at));
-        let (outer, inner) = (wire(run, at), "eth0");
+        let space = space(run, at);
+        let own = address(run, at);
+        let outer = wire(run, at);
+        let inner = "eth0";
         record_event(format!("ip netns add {space}"));
         record_event(format!("ip link add {outer} type veth peer name {inner} netns {space}"));
         record_event(format!("ip link set {outer} master {bridge}"));

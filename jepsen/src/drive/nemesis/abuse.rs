@@ -50,7 +50,8 @@ impl FaultInjector for HostileClients {
             let address = context.cluster.node(at)?.api;
             let request = request(self.mode, address, &context.live.staff);
             for _ in 0..CLIENTS_PER_NODE {
-                let (mode, shared) = (self.mode, Arc::clone(&self.shared));
+                let mode = self.mode;
+                let shared = Arc::clone(&self.shared);
                 let request = request.clone();
                 self.clients.push(std::thread::spawn(move || {
                     while !shared.is_over.load(Ordering::Relaxed) {

@@ -30,7 +30,8 @@ pub(super) struct KilledInCallOff {
 
 impl KilledInCallOff {
     pub(super) fn new(leader: usize, step: &str) -> Self {
-        let (killed, client) = (KilledNodes::killed(vec![leader]), HttpClient::new(ELECTION_LIMIT));
+        let killed = KilledNodes::killed(vec![leader]);
+        let client = HttpClient::new(ELECTION_LIMIT);
         Self { step: step.to_owned(), leader, left: None, killed, client }
     }
 
@@ -70,7 +71,8 @@ impl KilledInCallOff {
 
     /// A linearizable read needs a new leader, and shows all that the old one has done.
     fn read_left(&mut self, context: &FaultContext<'_>, sale: &str) -> Option<Progress> {
-        let (leader, until) = (self.leader, Instant::now() + ELECTION_LIMIT);
+        let leader = self.leader;
+        let until = Instant::now() + ELECTION_LIMIT;
         let survivors = context.wanted().into_iter().filter(|at| *at != leader).cycle();
         let totals = survivors
             .take_while(|_| Instant::now() < until)
@@ -81,7 +83,8 @@ impl KilledInCallOff {
 
 impl FaultInjector for KilledInCallOff {
     fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
-        let (mut sale, until) = (None, Instant::now() + AIM_LIMIT);
+        let mut sale = None;
+        let until = Instant::now() + AIM_LIMIT;
         let leads = context.leader() == Some(self.leader);
         while leads && sale.is_none() && Instant::now() < until {
             sale = self.aim(context, until);

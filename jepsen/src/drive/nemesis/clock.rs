@@ -32,7 +32,8 @@ fn set(
     }
     let name = &context.cluster.node(at)?.name;
     let sign = if offset_ms < 0 { "-" } else { "+" };
-    let (seconds, ms) = (offset_ms.abs() / 1000, offset_ms.abs() % 1000);
+    let seconds = offset_ms.abs() / 1000;
+    let ms = offset_ms.abs() % 1000;
     let speed = (drift_ppm != 0).then(|| format!(" x{}", faster(drift_ppm)));
     let text = format!("{sign}{seconds}.{ms:03}{}\n", speed.unwrap_or_default());
     let file = faketime_file(&context.dir, name);
@@ -147,7 +148,8 @@ impl FaultInjector for Advance {
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
-        let (wanted, before) = (self.ms / 2, self.before.unwrap_or(0));
+        let wanted = self.ms / 2;
+        let before = self.before.unwrap_or(0);
         let limit = if context.cluster.is_silent() { Duration::ZERO } else { BELIEVED_WITHIN };
         let took_effect = context.wait(limit, |context| {
             self.moved_ms = Self::ahead_ms(context).map_or(0, |ahead| ahead - before);

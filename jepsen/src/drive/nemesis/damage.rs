@@ -47,7 +47,8 @@ impl BadData {
     /// Damages the node's files or copies them, if the node runs.
     fn start(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<()> {
         let node = context.cluster.node(self.at)?;
-        let (api, dir) = (node.api, node.data_dir.clone());
+        let api = node.api;
+        let dir = node.data_dir.clone();
         let Some(status) = watch::status(api, &context.live.staff) else { return Ok(()) };
         self.old_id = status.id;
         // A node does not repair itself while it has the files of another repair from that day.
@@ -142,7 +143,8 @@ fn copy_of(dir: &Path) -> PathBuf {
 fn damage(dir: &Path, mode: FileDamage, draw: u64) -> anyhow::Result<()> {
     let hits_log = matches!(mode, FileDamage::Cut | FileDamage::Delete) && draw.is_multiple_of(2);
     let path = disk::newest(dir, if hits_log { "log" } else { "state" })?;
-    let (bytes, file) = (fs::read(&path)?, File::options().write(true).open(&path)?);
+    let bytes = fs::read(&path)?;
+    let file = File::options().write(true).open(&path)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).context("the file is empty")?;
     ensure!(hits_log || used > PAGE_BYTES, "the database has no pages");
     let mut seed = Seed::of(draw, 0);

@@ -94,7 +94,8 @@ impl FaultInjector for FaultyDisk {
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
-        let (mut codes, mut late) = (Vec::new(), 0);
+        let mut codes = Vec::new();
+        let mut late = 0;
         for (place, &at) in self.nodes.iter().enumerate() {
             if self.is_real(context, at)? {
                 if let Some(disk) = &context.cluster.node(at)?.disk {

@@ -82,7 +82,8 @@ impl KilledInDraw {
 
 impl FaultInjector for KilledInDraw {
     fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
-        let (api, until) = (context.cluster.node(self.leader)?.api, Instant::now() + AIM_LIMIT);
+        let api = context.cluster.node(self.leader)?.api;
+        let until = Instant::now() + AIM_LIMIT;
         let leads = context.leader() == Some(self.leader);
         let mut client = HttpClient::new(AIM_LIMIT);
         while leads && self.sale.is_none() && Instant::now() < until {

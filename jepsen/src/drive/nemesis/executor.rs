@@ -181,7 +181,8 @@ fn begin(
     }
     let mut nodes = planned.target.resolve(&candidates, context.leader(), planned.node);
     nodes.retain(|at| !busy(at));
-    let (kind, mode) = (planned.kind().name(), planned.mode());
+    let kind = planned.kind().name();
+    let mode = planned.mode();
     let names = context.names(&nodes);
     let mut said = json!({"phase": "begin", "number": number, "mode": mode,
         "target": planned.target.name(), "nodes": names});
@@ -373,8 +374,8 @@ mod tests {
             injector: Box::new(Harmless),
             errors: Vec::new(),
         };
-        let (replace, kill) =
-            (planned(Fault::Membership { step: MembershipChange::Replace }), planned(Fault::Kill));
+        let replace = planned(Fault::Membership { step: MembershipChange::Replace });
+        let kill = planned(Fault::Kill);
         assert_eq!(obstacle(&replace, &[0], false, &[]), None);
         assert_eq!(obstacle(&replace, &[0], false, &[at_work(&kill)]), None);
         let lost = Some("another disk is or may be lost");

@@ -35,7 +35,8 @@ impl FaultInjector for DegradedLinks {
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
-        let (mut slowed, mut lost) = (0, 0);
+        let mut slowed = 0;
+        let mut lost = 0;
         for &((from, to), before) in &self.lanes {
             let now = context.cluster.network.traffic(from, to)?;
             slowed += now.slowed - before.slowed;

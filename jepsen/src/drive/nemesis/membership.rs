@@ -45,7 +45,9 @@ pub(super) fn add(
     limit: Duration,
 ) -> anyhow::Result<bool> {
     let node = context.cluster.node(at)?;
-    let (name, api, peer) = (node.name.clone(), node.api.to_string(), node.peer.to_string());
+    let name = node.name.clone();
+    let api = node.api.to_string();
+    let peer = node.peer.to_string();
     let body = json!({"name": name, "api": api, "peer": peer});
     let admin_request = |context: &FaultContext<'_>| {
         Some(context.admin_request("POST", "/v1/cluster/members".to_owned(), Some(body.clone())))
@@ -140,8 +142,8 @@ pub(super) fn replace(context: &mut FaultContext<'_>, at: usize) -> anyhow::Resu
 pub(super) fn come_as_learner(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     let spare = context.cluster.founders;
     context.start(spare)?;
-    let (name, added) =
-        (context.names(&[spare]).concat(), add(context, spare, context.membership_timeout)?);
+    let name = context.names(&[spare]).concat();
+    let added = add(context, spare, context.membership_timeout)?;
     record_event(context, "add", &name, added);
     Ok(())
 }

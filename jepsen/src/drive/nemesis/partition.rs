@@ -66,7 +66,8 @@ impl FaultInjector for Partition {
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
-        let (mut carried, mut lost) = (0, 0);
+        let mut carried = 0;
+        let mut lost = 0;
         for &((from, to), before) in &self.lanes {
             let now = context.cluster.network.traffic(from, to)?;
             carried += now.carried - before.carried;

@@ -36,8 +36,8 @@ pub(super) fn reopen(
     };
     let waiting = shop.waiting(stock)?;
     let sales = shop.ids("/v1/sales")?;
-    let (offered, withdrawn) =
-        (shop.ids("/v1/products")?, shop.ids("/v1/products?status=discontinued")?);
+    let offered = shop.ids("/v1/products")?;
+    let withdrawn = shop.ids("/v1/products?status=discontinued")?;
     let pools = [&sales[..], &offered, &withdrawn].concat();
 
     shop.buy_everything(Stage::Restored, &token(context.cluster, "customer")?, stock, &pools)?;
@@ -111,8 +111,8 @@ impl Shop {
         for product in withdrawn {
             let read = format!("/v1/products/{product}");
             let version = self.admin.get(self.api, &read)?["version"].as_u64();
-            let (path, body) =
-                (format!("/v1/admin/products/{product}"), json!({"status": "available"}));
+            let path = format!("/v1/admin/products/{product}");
+            let body = json!({"status": "available"});
             let offer =
                 Request::patch(path, self.admin.token(), version.context("no version")?, body);
             // A retry is refused for its version, so the product decides, not the response.

@@ -46,7 +46,8 @@ impl Replace {
         ensure!(membership::add(context, new, limit)?, "the learner was not added");
         context.wait_ready(new)?;
         let member = |at| context.member(&context.names(&[at]).concat()).context("no member");
-        let (old_id, new_id) = (member(old)?.id, member(new)?.id);
+        let old_id = member(old)?.id;
+        let new_id = member(new)?.id;
         let path = format!("/v1/cluster/members/{old_id}/replacements");
         let request = context.admin_request("POST", path, Some(json!({"with": new_id})));
         context.leaving.insert(old);

@@ -131,7 +131,8 @@ pub(super) fn step_unless_closed(
     sale: &str,
     step: &str,
 ) -> anyhow::Result<()> {
-    let (path, key) = (format!("/v1/admin/sales/{sale}/{step}"), format!("{step}-{sale}"));
+    let path = format!("/v1/admin/sales/{sale}/{step}");
+    let key = format!("{step}-{sale}");
     let answer = admin.send(api, &Request::post(&path, admin.token(), &key, json!({})))?;
     let is_closed = answer.body.as_ref().is_some_and(|body| body["code"] == "sale_closed");
     ensure!(answer.is_success() || is_closed, "POST {path}: {} {:?}", answer.status, answer.body);

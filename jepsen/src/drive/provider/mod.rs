@@ -171,7 +171,8 @@ fn read(reader: &mut BufReader<TcpStream>) -> std::io::Result<Option<ProviderReq
     reader.read_line(&mut line)?;
     let mut words = line.split(' ').map(str::to_owned);
     let (Some(method), Some(path)) = (words.next(), words.next()) else { return Ok(None) };
-    let (mut length, mut key) = (0, None);
+    let mut length = 0;
+    let mut key = None;
     loop {
         line.clear();
         reader.read_line(&mut line)?;

@@ -200,10 +200,8 @@ impl Books {
 
 /// Builds the signed HTTP request that tells a node that the payment with this id has changed.
 fn webhook(payment: &str) -> Vec<u8> {
-    let (body, at) = (
-        json!({"payment_id": payment}).to_string(),
-        SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs(),
-    );
+    let body = json!({"payment_id": payment}).to_string();
+    let at = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let signature = STANDARD.encode(hmac::sign(
         &hmac::Key::new(hmac::HMAC_SHA256, &SECRET),
         format!("1.{at}.{body}").as_bytes(),

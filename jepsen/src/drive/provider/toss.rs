@@ -282,7 +282,8 @@ mod tests {
     use super::*;
 
     fn post(toss: &mut Toss, path: &str, key: &str, body: Value) -> Value {
-        let (path, key) = (format!("/v1/payments/{path}"), Some(key.to_owned()));
+        let path = format!("/v1/payments/{path}");
+        let key = Some(key.to_owned());
         let request = ProviderRequest { method: "POST".into(), path, key, body };
         toss.answer(&request, Instant::now()).body
     }

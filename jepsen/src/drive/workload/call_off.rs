@@ -85,7 +85,8 @@ impl Visit {
 impl CallOff {
     /// Takes the customers of the run, who must have accounts.
     pub(super) fn new(config: &mut WorkloadConfig) -> Self {
-        let (product, people) = (config.product.clone(), std::mem::take(&mut config.customers));
+        let product = config.product.clone();
+        let people = std::mem::take(&mut config.customers);
         Self { product, people, due: Vec::new(), open: 0, calling: InFlight::new(1), settled: 1 }
     }
 
@@ -110,7 +111,8 @@ impl SaleWorkload for CallOff {
     fn next(&mut self, state: &mut SaleState<Self>, client: usize, _: Duration) -> Step {
         let going_on = state.buyers.get_mut(client).and_then(|buyer| buyer.memory.take());
         let visit = going_on.or_else(|| {
-            let (sale, customer) = (state.sales.current()?.id.clone(), self.due.pop()?);
+            let sale = state.sales.current()?.id.clone();
+            let customer = self.due.pop()?;
             self.open += 1;
             Some(Visit { customer, sale, stage: Stage::Order })
         });

@@ -129,7 +129,8 @@ impl SaleWorkload for FlashSale {
                     state.sales.ended(&sale);
                 }
                 if let Some(order) = reply.text("order") {
-                    let (sale, order) = (sale.id, order.to_owned());
+                    let sale = sale.id;
+                    let order = order.to_owned();
                     buyer.memory.unpaid.push(OwnedOrder {
                         sale,
                         order,

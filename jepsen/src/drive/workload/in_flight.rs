@@ -149,7 +149,8 @@ mod tests {
 
     #[test]
     fn an_early_refusal_is_an_answer_unless_an_earlier_copy_may_have_run() {
-        let (early, decided) = (refused(true), refused(false));
+        let early = refused(true);
+        let decided = refused(false);
         for policy in [RetryPolicy::Once, RetryPolicy::Limited, RetryPolicy::UntilKnown] {
             assert_eq!(ends(policy, std::slice::from_ref(&early)), (Some(early.clone()), 0));
         }

@@ -57,7 +57,8 @@ fn begin(state: &mut SaleState<OrdersOnce>, client: usize) -> Option<(Invocation
         0..50 => {
             let sale = state.sales.current()?.clone();
             let customer = buyer.customers.take(&mut buyer.seed)?;
-            let (key, quantity) = (state.keys.next(), buyer.seed.between(1, sale.limit));
+            let key = state.keys.next();
+            let quantity = buyer.seed.between(1, sale.limit);
             let invocation = invocation::order(&customer, &key, &sale.id, quantity);
             Some((invocation, Pending::Order { customer, key, sale, quantity }))
         }
@@ -152,7 +153,8 @@ impl SaleWorkload for OrdersOnce {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         let Pending::Order { customer, key, sale, quantity } = pending else { return };
         if let Some(order) = reply.text("order") {
-            let (sale, order) = (sale.id.clone(), order.to_owned());
+            let sale = sale.id.clone();
+            let order = order.to_owned();
             buyer.memory.unpaid.push(OwnedOrder { sale, order, customer: customer.clone() });
         }
         if reply.has_nothing_left() {

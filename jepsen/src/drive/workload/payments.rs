@@ -109,7 +109,8 @@ impl Payments {
         let stage = match (&purchase.stage, reply) {
             (Stage::Ordered, Reply::Done { .. }) => {
                 let text = |name: &str| reply.text(name).map(str::to_owned);
-                let (payment, attempt) = (text("payment")?, text("attempt"));
+                let payment = text("payment")?;
+                let attempt = text("attempt");
                 match seed.below(8) {
                     0 => Stage::Unwanted,
                     _ => Stage::Chosen(Checkout { payment, attempt }),

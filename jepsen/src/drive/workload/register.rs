@@ -84,7 +84,8 @@ impl Register {
         let client = self.clients.get_mut(client)?;
         let place = draw(&mut client.seed, &self.active)?;
         let (product, left) = self.active.get_mut(place)?;
-        let (id, spent) = (product.clone(), *left == 0);
+        let id = product.clone();
+        let spent = *left == 0;
         *left = left.saturating_sub(1);
         if spent {
             self.active.swap_remove(place);

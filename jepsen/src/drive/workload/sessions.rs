@@ -127,7 +127,8 @@ impl SaleWorkload for Sessions {
                     state.sales.ended(&sale);
                 }
                 if let Some(order) = reply.text("order") {
-                    let (sale, order) = (sale.id, order.to_owned());
+                    let sale = sale.id;
+                    let order = order.to_owned();
                     let owned = OwnedOrder { sale, order, customer: customer.clone() };
                     memory.unpaid.push(owned.clone());
                     memory.orders.push(owned);

@@ -45,9 +45,11 @@ const CLAIMS_MAX: usize = 12;
 
 fn begin(state: &mut SaleState<Waitlist>, client: usize) -> Option<(Invocation, Pending)> {
     let sale = state.sales.current()?.clone();
-    let (key, staff) = (state.keys.next(), &state.config.staff);
+    let key = state.keys.next();
+    let staff = &state.config.staff;
     let buyer = state.buyers.get_mut(client)?;
-    let (claims, seed) = (&mut buyer.memory, &mut buyer.seed);
+    let claims = &mut buyer.memory;
+    let seed = &mut buyer.seed;
     let is_full = claims.len() >= CLAIMS_MAX;
     if claims.is_empty() || (!is_full && seed.below(3) == 0) {
         let customer = buyer.customers.take(seed)?;
@@ -131,7 +133,8 @@ impl SaleWorkload for Waitlist {
                 let Claim::Place { customer, sale, .. } = &claim else { return };
                 match (text("order"), reply.text("status")) {
                     (Some(order), _) => {
-                        let (sale, customer) = (sale.id.clone(), customer.clone());
+                        let sale = sale.id.clone();
+                        let customer = customer.clone();
                         buyer.memory.push(Claim::Order(OwnedOrder { sale, order, customer }));
                     }
                     (None, Some("waiting") | None) => buyer.memory.push(claim),

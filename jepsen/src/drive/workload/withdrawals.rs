@@ -64,7 +64,8 @@ impl SaleWorkload for Withdrawals {
 
     fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
         let Some((owned, next)) = self.due.pop_front() else { return Step::Done };
-        let (OwnedOrder { sale, order, customer }, key) = (&owned, state.keys.next());
+        let OwnedOrder { sale, order, customer } = &owned;
+        let key = state.keys.next();
         let (invocation, policy) = match &next {
             Stage::Choose => {
                 (payment::choose(customer, &key, order, None), RetryPolicy::UntilKnown)

@@ -49,8 +49,8 @@ pub(super) fn called_off(evidence: &Evidence) -> BTreeSet<&str> {
 /// The people of a sale, and those who asked for a place in line and were never told.
 pub(super) fn people<'a>(evidence: &'a Evidence, sale: &str) -> [BTreeSet<&'a str>; 2] {
     let orders = evidence.effects.orders.values().filter(|it| it.pool == sale);
-    let (mut sure, mut doubtful): (BTreeSet<_>, BTreeMap<_, _>) =
-        (orders.map(|it| it.customer.as_str()).collect(), BTreeMap::new());
+    let mut sure: BTreeSet<_> = orders.map(|it| it.customer.as_str()).collect();
+    let mut doubtful: BTreeMap<_, _> = BTreeMap::new();
     let joins = evidence.history.attempts.iter().filter(|it| it.f == JOIN);
     for join in joins.filter(|it| it.pool.as_deref() == Some(sale)) {
         let customer = join.asked["customer"].as_str().unwrap_or_default();
@@ -94,7 +94,8 @@ fn notices(evidence: &Evidence, sale: &str, result: &SaleResult, finding: &mut F
         finding.wrong(format!("{customer} has no notice of {sale}"));
     }
     let told = doubtful.iter().filter(|it| result.notices.contains_key(**it)).count();
-    let (least, queued) = (sure.len() + told, progress.queued);
+    let least = sure.len() + told;
+    let queued = progress.queued;
     let most = if may_be_lost { sure.len() + doubtful.len() } else { least };
     if !(least as u64..=most as u64).contains(&queued) {
         finding.wrong(format!("{sale} has {least} people, and {queued} notices were queued"));
@@ -116,7 +117,8 @@ fn orders(evidence: &Evidence, called_off: &BTreeSet<&str>, finding: &mut Findin
         let Some(OrderRow { id, pool, .. }) = evidence.effects.orders.get(&charge.order()) else {
             continue;
         };
-        let (taken, refunds) = (charge.taken, &charge.refunds);
+        let taken = charge.taken;
+        let refunds = &charge.refunds;
         let due = Vec::from_iter(called_off.contains(pool.as_str()).then_some(taken));
         if *refunds != due {
             finding.wrong(format!("{id} paid {taken} KRW, and got {refunds:?} back, not {due:?}"));

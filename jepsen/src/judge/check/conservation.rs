@@ -109,7 +109,9 @@ fn rebuilt(
         let from = sums.entry((&row.pool, &row.from)).or_default();
         *from -= quantity;
         if *from < 0 && row.from != "outside" {
-            let (pool, bucket, revision) = (&row.pool, &row.from, row.revision);
+            let pool = &row.pool;
+            let bucket = &row.from;
+            let revision = row.revision;
             let what = format!("{node}: {bucket} of {pool} is {from} at revision {revision}");
             // Rows are sorted by revision, so only the first one found is the first error.
             finding.wrong_at(first.then(|| evidence.asked_at(revision)).flatten(), what);

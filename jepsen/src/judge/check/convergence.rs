@@ -86,7 +86,8 @@ fn is_spoilt(evidence: &Evidence, node: &str) -> bool {
 }
 
 fn compare(revision: u64, a: &Dump, b: &Dump, finding: &mut Finding) {
-    let (one, two) = (&a.node, &b.node);
+    let one = &a.node;
+    let two = &b.node;
     if let (Some(x), Some(y)) = (&a.hash, &b.hash)
         && x != y
     {

@@ -72,7 +72,9 @@ fn orders(evidence: &Evidence, spans: &Spans<'_>, finding: &mut Finding) {
         for Span { order, .. } in own {
             let Some(sale) = evidence.variants.get(&order.pool) else { continue };
             finding.count();
-            let (id, revision, limit) = (&order.id, order.revision, sale.limit);
+            let id = &order.id;
+            let revision = order.revision;
+            let limit = sale.limit;
             let Usage { units, unpaid_orders } = Usage::after(own, revision);
             let has = if units > limit {
                 format!("{units} units of {whole}, whose limit is {limit}")

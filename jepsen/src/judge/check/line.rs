@@ -55,13 +55,16 @@ pub fn check(evidence: &Evidence) -> Finding {
     let all_holds = Holds::of(evidence);
     let mut places: BTreeMap<&str, WaitlistEntry<'_>> = BTreeMap::new();
     for row in &rows {
-        let (entry, pool, joined) = (row.entry.as_str(), row.pool.as_str(), row.revision);
+        let entry = row.entry.as_str();
+        let pool = row.pool.as_str();
+        let joined = row.revision;
         if row.name == "waitlist.joined" {
             let join = joins.iter().find(|(known, ..)| *known == entry);
             let quantity = join.map_or(u64::MAX, |(_, quantity, _)| *quantity);
             let holds =
                 all_holds.own(pool, join.and_then(|(.., it)| it.asked["customer"].as_str()));
-            let (ended, order) = (None, None);
+            let ended = None;
+            let order = None;
             places.insert(
                 entry,
                 WaitlistEntry { entry, pool, joined, quantity, ended, order, holds },
@@ -90,7 +93,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     }
     let from_line: BTreeSet<&str> = promoted().filter_map(|row| row.order.as_deref()).collect();
     for order in evidence.effects.orders.values() {
-        let (pool, units) = (order.pool.as_str(), order.quantity);
+        let pool = order.pool.as_str();
+        let units = order.quantity;
         let waits =
             places.values().find(|it| it.wants(pool, units, order.revision, Some(&order.id)));
         if let (Some(waits), false) = (waits, from_line.contains(order.id.as_str())) {

@@ -231,7 +231,8 @@ impl Evidence {
     /// Puts evidence together from its parts, without logs and inspected files.
     pub fn of(metadata: RunMetadata, history: History, dumps: Vec<Dump>) -> anyhow::Result<Self> {
         for attempt in &history.attempts {
-            let (f, asked) = (&attempt.f, &attempt.asked);
+            let f = &attempt.f;
+            let asked = &attempt.asked;
             let known = f == TIME
                 || f == CALL_OFF
                 || f == WITHDRAW

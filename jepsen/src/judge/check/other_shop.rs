@@ -13,13 +13,15 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.unknown("the other shop's orders are missing");
         return finding;
     };
-    let (mut shipped, mut of_pool) = (BTreeMap::new(), BTreeMap::new());
+    let mut shipped = BTreeMap::new();
+    let mut of_pool = BTreeMap::new();
     for charge in charges {
         *shipped.entry(charge.order()).or_insert(0) += charge.kept() / UNIT_PRICE;
     }
     for order in evidence.effects.orders.values() {
         finding.count();
-        let (there, status) = (shipped.remove(&order.id).unwrap_or(0), order.status.as_str());
+        let there = shipped.remove(&order.id).unwrap_or(0);
+        let status = order.status.as_str();
         *of_pool.entry(&order.pool).or_insert(0) += there;
         if there != if matches!(status, "paid" | "confirmed") { order.quantity } else { 0 } {
             finding.wrong(format!(

@@ -64,7 +64,8 @@ fn check_transactions(evidence: &Evidence, charges: &[Charge], finding: &mut Fin
         check_order(row, &by_order.remove(&row.id).unwrap_or_default(), finding);
     }
     for charge in by_order.values().flatten().filter(|charge| charge.kept() > 0) {
-        let (kept, attempt) = (charge.kept(), &charge.attempt);
+        let kept = charge.kept();
+        let attempt = &charge.attempt;
         finding.wrong(format!("the provider has {kept} KRW for {attempt}, which no node knows"));
     }
 }

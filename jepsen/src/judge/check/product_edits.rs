@@ -43,7 +43,8 @@ impl ProductEdits {
 
     fn resolve(&mut self, dumps: &[Dump]) {
         let Known { authored, prices } = self.known(dumps);
-        let (mut resolved, mut unexplained_versions) = (Vec::new(), Vec::new());
+        let mut resolved = Vec::new();
+        let mut unexplained_versions = Vec::new();
         for (product, made) in versions(dumps) {
             // Other products, and our own while nobody knows their id, are not judged.
             if !authored.contains(&(product, 1)) {

@@ -48,7 +48,8 @@ fn replay(evidence: &Evidence, finding: &mut Finding) -> (Model, BTreeSet<u64>) 
     let mut decided: Vec<_> =
         evidence.refunds.iter().filter_map(|it| Some((it.decided()?, it))).collect();
     decided.sort_by_key(|((revision, _), _)| *revision);
-    let (mut model, mut moneyless) = (Model::default(), BTreeSet::new());
+    let mut model = Model::default();
+    let mut moneyless = BTreeSet::new();
     for ((revision, answer), operation) in decided {
         let (call, Ended::Decided { at, .. }) = (&operation.call, &operation.ended) else {
             continue;
@@ -80,7 +81,8 @@ fn check_effect(
     moneyless: &BTreeSet<u64>,
     finding: &mut Finding,
 ) {
-    let (id, key) = (&operation.call.order, operation.key.as_deref().unwrap_or_default());
+    let id = &operation.call.order;
+    let key = operation.key.as_deref().unwrap_or_default();
     let refunds = evidence.effects.orders.get(id).into_iter().flat_map(|row| &row.refunds);
     let listed: Vec<u64> = refunds.filter(|it| it.reason == key).map(|it| it.amount).collect();
     let acknowledged: Vec<u64> = match operation.decided() {
@@ -132,11 +134,13 @@ fn check_units(row: &OrderRow, order: Option<&Order>, finding: &mut Finding) {
 
 /// What was captured and not refunded is what the shop earned, plus what failed refunds left owed.
 fn check_money(row: &OrderRow, earned: u64, finding: &mut Finding) {
-    let (id, captured) = (&row.id, row.captured);
+    let id = &row.id;
+    let captured = row.captured;
     let sum = |counts: fn(&RefundRow) -> bool| -> u64 {
         row.refunds.iter().filter(|refund| counts(refund)).map(|refund| refund.amount).sum()
     };
-    let (going_back, failed) = (sum(|it| !it.has_failed()), sum(RefundRow::has_failed));
+    let going_back = sum(|it| !it.has_failed());
+    let failed = sum(RefundRow::has_failed);
     let Some(kept) = captured.checked_sub(going_back) else {
         return finding.wrong(format!("{id} refunds {going_back} KRW of {captured} captured"));
     };

@@ -21,7 +21,9 @@ pub fn check(evidence: &Evidence) -> Finding {
     }
     // Where clocks were wrong, a code or its key may have expired.
     let clocks_were_right = !evidence.history.faults.iter().any(|fault| fault.f == "clock");
-    let (mut contested, mut repeated, mut raced) = (false, false, false);
+    let mut contested = false;
+    let mut repeated = false;
+    let mut raced = false;
     for (email, accesses) in addresses {
         let all = |f: &'static str| accesses.iter().copied().filter(move |access| access.f == f);
         if all("ask_code").filter(|ask| ask.may_have_run()).count() != 1 {
@@ -40,9 +42,11 @@ pub fn check(evidence: &Evidence) -> Finding {
             continue;
         };
         finding.count();
-        let (key, session) = (first.text("key"), session_of(first));
+        let key = first.text("key");
+        let session = session_of(first);
         let about = |login: &Access<'_>| {
-            let (name, at) = (session.unwrap_or_default(), login.called);
+            let name = session.unwrap_or_default();
+            let at = login.called;
             format!("the code of {email} opened {name}, and at {at} ns")
         };
         for login in opened {

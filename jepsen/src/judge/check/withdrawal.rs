@@ -25,7 +25,9 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.unknown("the events or the provider's transaction list are missing");
         return finding;
     };
-    let (mut told, mut statements, mut money) = (told(evidence), BTreeMap::new(), BTreeMap::new());
+    let mut told = told(evidence);
+    let mut statements = BTreeMap::new();
+    let mut money = BTreeMap::new();
     for event in events.iter().filter(|it| it.name == "order.withdrawn") {
         statements.entry(&event.order).or_insert_with(Vec::new).push(event.revision);
     }
@@ -38,8 +40,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     for OrderRow { id, status, .. } in evidence.effects.orders.values() {
         finding.count();
         let Told { answers, is_shipped } = told.remove(id.as_str()).unwrap_or_default();
-        let (answered, stored): (Vec<_>, _) =
-            (answers.iter().map(|it| it.0).collect(), statements.remove(id).unwrap_or_default());
+        let answered: Vec<_> = answers.iter().map(|it| it.0).collect();
+        let stored = statements.remove(id).unwrap_or_default();
         if answered != stored {
             finding
                 .wrong(format!("{id} has statements at {stored:?}, and the answers {answers:?}"));

@@ -157,7 +157,8 @@ fn who_is_blocked_does_nothing_until_they_may_be_let_in_again() {
         let not = after(&[unblock(version, told)], opened((55, 60)));
         says("revocation", &not, False, "blocked since 30 ns");
     }
-    let (at_once, late) = ((35, 39), (35, 41));
+    let at_once = (35, 39);
+    let late = (35, 41);
     says("revocation", &after(&[unblock(5, done())], opened(at_once)), False, "blocked");
     says("revocation", &after(&[unblock(5, done())], opened(late)), True, "");
 }
@@ -411,9 +412,8 @@ fn an_admin_stays() {
         says("last_admin", &[&first[..], more].concat(), verdict, fact);
     };
     let promoted = |told| change("usr_b", "admin", 1, told, (5, 6));
-    let (a, b) = (change("usr_a", "customer", 1, rev(8), (10, 20)), |told| {
-        change("usr_b", "customer", 2, told, (10, 20))
-    });
+    let a = change("usr_a", "customer", 1, rev(8), (10, 20));
+    let b = |told| change("usr_b", "customer", 2, told, (10, 20));
     judge(&[promoted(rev(5)), a.clone(), b(Refused("permission_denied"))], True, "");
     judge(
         &[promoted(rev(5)), a.clone(), b(rev(9))],

@@ -64,8 +64,8 @@ const FLOORS: &[FloorCase] = &[
     (
         |run| {
             priced(run, 1);
-            let (asked, told) =
-                (json!({"version": 7, "price": 2}), json!({"refused": "version_mismatch"}));
+            let asked = json!({"version": 7, "price": 2});
+            let told = json!({"refused": "version_mismatch"});
             run.keyed(61, "price", "", asked, told, 33);
             lasts(run, "register", "none", 10);
         },

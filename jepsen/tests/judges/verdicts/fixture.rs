@@ -93,8 +93,8 @@ impl Run {
             let key = format!("k-{at}");
             run.keyed(9, f, &key, json!({"order": order}), json!({"status": status}), at);
         }
-        let (asked, told) =
-            (json!({"order": "ord_b", "restock": false}), json!({"status": "returned"}));
+        let asked = json!({"order": "ord_b", "restock": false});
+        let told = json!({"status": "returned"});
         run.keyed(9, "receive", "k-18", asked, told, 18);
         run.keyed(4, "stock", "", Value::Null, stock(2, [0, 0, 1, 1]), 19);
         let listed = json!({"orders": [["ord_a", "paid"], ["ord_b", "returned"]]});
@@ -130,7 +130,8 @@ impl Run {
             }
             line
         };
-        let (mut asks, mut ends) = (line(asked), line(told));
+        let mut asks = line(asked);
+        let mut ends = line(told);
         asks["type"] = json!("invoke");
         asks["t"] = json!(self.next_t());
         self.lines.push(asks);
@@ -274,7 +275,8 @@ pub(super) fn open_at_once(run: &mut Run, count: u64) {
     for p in 0..count {
         run.keyed(100 + p, "stock", "", Value::Null, stock(2, [0, 0, 1, 1]), 30);
     }
-    let (called, end) = (run.lines[at]["t"].clone(), run.next_t());
+    let called = run.lines[at]["t"].clone();
+    let end = run.next_t();
     run.lines[at..].sort_by_key(|line| line["type"] == "ok");
     for line in &mut run.lines[at..] {
         line["t"] = if line["type"] == "ok" { json!(end) } else { called.clone() };

@@ -15,7 +15,9 @@ fn judged(customer: &str, sale: &str, paid_at: u64) -> Verdict {
     let mut run = Evidence::read(&place).expect("a run");
     run.history.attempts[0].asked = json!({"customer": "usr_a", "qty": 1});
     for dump in &mut run.dumps {
-        let (id, customer, pool) = ("ord_own".into(), customer.into(), sale.into());
+        let id = "ord_own".into();
+        let customer = customer.into();
+        let pool = sale.into();
         dump.orders.push(OrderRow { id, customer, pool, revision: 10, ..dump.orders[0].clone() });
         let paid = json!({"revision": paid_at, "type": "order.paid", "order": "ord_own"});
         dump.events = Some(vec![serde_json::from_value::<EventRow>(paid).expect("an event")]);

@@ -100,7 +100,8 @@ const WITNESS: &[Case] = &[
 /// order.
 fn bought_after(run: &mut Run, ended: &str) {
     let at = run.lines.iter().position(|line| line["key"] == "k-1").unwrap();
-    let (asks, mut ends) = (run.lines[at].clone(), run.lines[at + 1].clone());
+    let asks = run.lines[at].clone();
+    let mut ends = run.lines[at + 1].clone();
     let first = &mut run.lines[at + 1];
     (first["type"], first["value"]) = (json!(ended), json!({"error": "no"}));
     first.as_object_mut().unwrap().remove("rev");

@@ -51,7 +51,8 @@ impl NodeCertificate {
     /// if `own` is not the certificate of a node, or there are no authorities.
     pub fn new(authorities: RootCertStore, own: CertifiedKey) -> Option<Self> {
         let id = node_id(own.cert.first()?)?;
-        let (authorities, own) = (Arc::new(authorities), Arc::new(SingleCertAndKey::from(own)));
+        let authorities = Arc::new(authorities);
+        let own = Arc::new(SingleCertAndKey::from(own));
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut client = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
@@ -72,7 +73,8 @@ impl NodeCertificate {
 
     /// Uses `new` for all later connections. Fails if this node has an id and `new` is for another.
     pub fn renew(&self, new: Self) -> Result<(), String> {
-        let (mut holder, id) = (self.holder.lock(), new.holder.into_inner().id);
+        let mut holder = self.holder.lock();
+        let id = new.holder.into_inner().id;
         if holder.is_pinned {
             require_id(Some(id), holder.id)?;
         }

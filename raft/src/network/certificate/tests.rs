@@ -27,8 +27,8 @@ impl Authority {
     }
 
     fn sign(&self, names: &[String], [from, to]: [i32; 2]) -> CertifiedKey {
-        let (mut params, key) =
-            (CertificateParams::new(names).unwrap(), KeyPair::generate().unwrap());
+        let mut params = CertificateParams::new(names).unwrap();
+        let key = KeyPair::generate().unwrap();
         (params.not_before, params.not_after) =
             (date_time_ymd(from, 1, 1), date_time_ymd(to, 1, 1));
         let chain = vec![params.signed_by(&key, &self.0).unwrap().into()];
@@ -64,7 +64,8 @@ struct Server {
 
 impl Server {
     async fn start(peer_keys: PeerKeys) -> Self {
-        let (folder, address) = (tempfile::tempdir().unwrap(), stub::own_address());
+        let folder = tempfile::tempdir().unwrap();
+        let address = stub::own_address();
         let options = crate::Options { peer_keys, ..stub::options(&folder, &address) };
         Self { node: Node::start(options, Idle).await.unwrap(), address, _folder: folder }
     }
@@ -96,7 +97,8 @@ impl Server {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peer_wrong_san_or_cluster_id_rejected() {
-    let (ours, theirs) = (Authority::new("ours"), Authority::new("theirs"));
+    let ours = Authority::new("ours");
+    let theirs = Authority::new("theirs");
     let server = Server::start(only(ours.node(1, VALID))).await;
     server.call(only(ours.node(2, VALID)), 1).await.unwrap();
     let foreign = ours.trusted_by(theirs.sign(&NodeCertificate::names(2), VALID));
@@ -126,7 +128,8 @@ async fn the_certificate_of_a_client_does_not_pass_for_a_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_renewed_certificate_is_shown_to_the_next_caller() {
     let ours = Authority::new("ours");
-    let (own, caller) = (Arc::new(ours.node(1, EXPIRED)), only(ours.node(2, VALID)));
+    let own = Arc::new(ours.node(1, EXPIRED));
+    let caller = only(ours.node(2, VALID));
     let server = Server::start(only(own.clone())).await;
     server.refuses(caller.clone(), 1, "has expired, or this node's clock is ahead").await;
     own.renew(ours.node(1, EARLY)).unwrap();
@@ -159,8 +162,8 @@ async fn a_node_with_certificate_and_master_key_talks_to_both_kinds() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_node_loses_its_connections_and_gets_no_new_one() {
     let ours = Authority::new("ours");
-    let (server, keys) =
-        (Server::start(only(ours.node(1, VALID))).await, only(ours.node(2, VALID)));
+    let server = Server::start(only(ours.node(1, VALID))).await;
+    let keys = only(ours.node(2, VALID));
     let listener = Listener::bind("127.0.0.1:0".parse().unwrap(), keys.clone()).await.unwrap();
     let address = listener.address();
     tokio::spawn(stub::run("n2", listener));

@@ -38,7 +38,8 @@ async fn join(
 ) {
     loop {
         let (mut reader, mut writer) = listener.accept().await;
-        let (newcomer, offers) = (Arc::clone(&newcomer), offers.clone());
+        let newcomer = Arc::clone(&newcomer);
+        let offers = offers.clone();
         tokio::spawn(async move {
             let hello = stub::read_hello(&mut reader).await?;
             match hello.channel {
@@ -181,7 +182,8 @@ async fn a_receiver_that_does_not_come_closer_is_let_go() {
 async fn what_is_not_needed_any_more_holds_nothing() {
     let transfers = SnapshotTransfers::default();
     let purgeable = |matched: Option<u64>| transfers.purgeable(50, PATIENCE, |_| matched);
-    let (two, three) = (transfers.begin(2, 10), transfers.begin(3, 7));
+    let two = transfers.begin(2, 10);
+    let three = transfers.begin(3, 7);
     assert_eq!(purgeable(None), 7, "both are on their way");
     drop(three);
     assert_eq!(purgeable(None), 10, "one was broken off");
@@ -196,7 +198,8 @@ async fn what_is_not_needed_any_more_holds_nothing() {
 fn a_transfer_that_is_broken_off_late_does_not_end_the_next() {
     let transfers = SnapshotTransfers::default();
     let purgeable = || transfers.purgeable(50, PATIENCE, |_| None);
-    let (old, new) = (transfers.begin(2, 10), transfers.begin(2, 20));
+    let old = transfers.begin(2, 10);
+    let new = transfers.begin(2, 20);
     assert_eq!(purgeable(), 10);
     drop(old);
     assert_eq!(purgeable(), 20);

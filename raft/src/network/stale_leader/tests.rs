@@ -35,7 +35,8 @@ fn append(term: u64, prev: Option<LogId>, indexes: &[u64], commit: LogId) -> App
 
 /// A member without a log, and a connection to it from node 2.
 async fn follower(channel: Channel) -> (TempDir, Node, Connection) {
-    let (folder, address) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let folder = tempfile::tempdir().unwrap();
+    let address = stub::own_address();
     let mut options = stub::options(&folder, &address);
     drop(DataDir::create(&options.data_dir, &stub::identity()).unwrap());
     options.bootstrap = false;
@@ -57,7 +58,9 @@ async fn a_later_leaders_commit_index_commits_nothing() {
         assert!(matches!(reply, AppendReply::Matches(_)), "{reply:?}");
         node.core.raft.with_raft_state(|state| state.local_committed().copied()).await.unwrap()
     };
-    let (shared, lost, winner) = (log_id(1, 2, 0), log_id(1, 2, 1), log_id(3, 2, 1));
+    let shared = log_id(1, 2, 0);
+    let lost = log_id(1, 2, 1);
+    let winner = log_id(3, 2, 1);
     assert_eq!(committed_after(append(1, None, &[0, 1], shared)).await, Some(shared));
     assert_eq!(committed_after(append(1, Some(lost), &[], winner)).await, Some(shared));
     assert_eq!(committed_after(append(3, Some(shared), &[1], winner)).await, Some(winner));

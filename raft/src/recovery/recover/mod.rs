@@ -63,7 +63,8 @@ impl Survivor {
         let applied = dir.applied();
         let meta = meta_of(&applied)?;
         let mut members = meta.stored_membership().membership().clone();
-        let (mut last, mut log_time_ms) = (meta.last.map(LogId::into_raft), applied.now.get());
+        let mut last = meta.last.map(LogId::into_raft);
+        let mut log_time_ms = applied.now.get();
         let mut decoded = Ok(());
         // A shop that has closed because of its bucket has recorded that in its log.
         let mut is_stale = dir.read(|rows| rows.get::<StaleData>(()).is_some()).unwrap_or(false);

@@ -15,7 +15,8 @@ use super::*;
 use crate::format::types::{self, LeaderId, Proposal};
 
 fn identity(node_id: u64) -> Identity {
-    let (cluster_uuid, name) = ("c".to_owned(), format!("n{node_id}"));
+    let cluster_uuid = "c".to_owned();
+    let name = format!("n{node_id}");
     Identity {
         format: 1,
         cluster_uuid,
@@ -80,7 +81,8 @@ fn increment(index: u64) -> log::Entry {
 
 #[test]
 fn a_recovery_that_loses_power_at_any_point_applies_each_entry_once() {
-    let (disk, path) = (SimDisk::new(), Path::new("/n1"));
+    let disk = SimDisk::new();
+    let path = Path::new("/n1");
     let dir = DataDir::create_on(Arc::new(disk.clone()), path, &identity(1)).unwrap();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     log.append((0..3).map(increment).collect(), Box::new(Result::unwrap));
@@ -98,7 +100,8 @@ fn a_recovery_that_loses_power_at_any_point_applies_each_entry_once() {
     let mut point = disk.crash_points();
     while point.step() {
         for policy in [Policy::DropUnsynced, Policy::KeepAll] {
-            let (disk, at) = (point.crash(policy), point.at());
+            let disk = point.crash(policy);
+            let at = point.at();
             let found = Survivor::read(&look(&disk)).unwrap();
             if found.identity.incarnation == 0 {
                 assert!(found == before || found.identity.state == IdentityState::Recovering);

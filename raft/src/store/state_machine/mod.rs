@@ -249,7 +249,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         while let Some(first) = entries.next().await {
             let mut chunk = Vec::with_capacity(CHUNK_ENTRIES_USUAL);
-            let (mut next, mut bytes) = (Some(first), 0);
+            let mut next = Some(first);
+            let mut bytes = 0;
             while let Some(entry) = next.take().transpose()? {
                 bytes += entry.0.bytes().len();
                 chunk.push(entry);

@@ -130,7 +130,8 @@ impl CheckedFile {
         let (layout, roots) =
             pages::header(&header).ok_or_else(|| Error::corrupt(path, "it has no header"))?;
         let frontier = roots.into_iter().map(|page| (layout.place(&page).start, page)).collect();
-        let (frontier, verified) = (Mutex::new(frontier), AtomicU64::new(0));
+        let frontier = Mutex::new(frontier);
+        let verified = AtomicU64::new(0);
         Ok(Self { backend, layout, frontier, verified, bytes, check })
     }
 
@@ -157,7 +158,8 @@ impl CheckedFile {
     /// Verifies about `STEP_BYTES` of unchecked pages, in file order so that the kernel can read
     /// ahead. Returns whether more may be left.
     fn step(&self) -> io::Result<bool> {
-        let (mut bytes, mut done) = (Vec::new(), 0);
+        let mut bytes = Vec::new();
+        let mut done = 0;
         while done < STEP_BYTES {
             let first = self.frontier.lock().values().next().copied();
             let Some(page) = first else { return Ok(false) };

@@ -55,7 +55,8 @@ fn open(disk: &SimDisk, check: &PageCheck) -> Result<Database, Error> {
 }
 
 fn with_damaged_row(key: u32) -> SimDisk {
-    let (disk, row) = (crashed(), value(key));
+    let disk = crashed();
+    let row = value(key);
     let flip = |bytes: &mut Vec<u8>| {
         let at = bytes.windows(row.len()).position(|part| part == row).unwrap();
         bytes[at + 1] ^= 1;
@@ -73,7 +74,8 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
 fn it_finds_the_same_damage_as_redb() {
     let whole = crashed();
     let pages = whole.bytes_of(path()).unwrap().len() / 4096;
-    let (mut found, mut harmless) = (0, 0);
+    let mut found = 0;
+    let mut harmless = 0;
     for at in (0..pages).flat_map(|page| [9, 2_000, 4_095].map(|at| page * 4096 + at)).skip(1) {
         let disk = whole.copy();
         disk.damage(path(), |bytes| bytes[at] ^= 2).unwrap();
@@ -113,7 +115,8 @@ fn a_damaged_row_is_never_read() {
 
 #[test]
 fn damage_gets_no_new_checksum() {
-    let (disk, check) = (with_damaged_row(300), PageCheck::default());
+    let disk = with_damaged_row(300);
+    let check = PageCheck::default();
     let db = open(&disk, &check).unwrap();
     put(&db, ROWS, COUNT..COUNT + 50).unwrap();
     assert!(is_damage(&put(&db, ROWS, 299..302)));

@@ -41,7 +41,8 @@ impl BlockHashes {
 
     /// Records a write of `len` bytes. A block that it covers only in part becomes unknown.
     pub(super) fn replace(&mut self, offset: u64, len: usize, written: &[Hashed]) {
-        let (start, end) = (to_usize(offset), to_usize(offset) + len);
+        let start = to_usize(offset);
+        let end = to_usize(offset) + len;
         let touched = self.hashes.iter_mut().take(end.div_ceil(BLOCK_BYTES));
         touched.skip(start / BLOCK_BYTES).for_each(|hash| *hash = UNKNOWN);
         self.learn(written);

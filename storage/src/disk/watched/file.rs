@@ -165,7 +165,8 @@ impl DiskFile for WatchedFile {
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let (mut written, end) = (self.written.lock(), offset + bytes.len() as u64);
+        let mut written = self.written.lock();
+        let end = offset + bytes.len() as u64;
         self.compare(&written, end >= written.len);
         written.sample.clear();
         let result = self.file.write_at(offset, bytes);

@@ -105,7 +105,8 @@ impl Chunk {
         bound: &Key,
         is_before: impl Fn(Ordering) -> bool,
     ) -> usize {
-        let (wanted, last) = (bound.as_slice(), self.last.as_slice());
+        let wanted = bound.as_slice();
+        let last = self.last.as_slice();
         if self.kept == ALL || wanted.len() != last.len() {
             return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
         }
@@ -114,7 +115,8 @@ impl Chunk {
         let first = positions(differing(wanted, last) & !self.kept).next();
         let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
         let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));
-        let (mut line, mut width) = ([0; KEY_BYTES_MAX], 0);
+        let mut line = [0; KEY_BYTES_MAX];
+        let mut width = 0;
         for at in columns {
             line[width] = wanted[at];
             width += 1;
@@ -129,7 +131,8 @@ impl Chunk {
             return self.key(at).cmp(bound);
         }
         // Random keys differ in their first bytes, which are compared without a call of `memcmp`.
-        let (line, bound) = (self.line(at), bound.as_slice());
+        let line = self.line(at);
+        let bound = bound.as_slice();
         let head = |key: &[u8]| key.first_chunk().copied().map(u64::from_be_bytes);
         match (head(line), head(bound)) {
             (Some(one), Some(other)) if one != other => one.cmp(&other),
@@ -141,7 +144,8 @@ impl Chunk {
         if self.kept != ALL {
             self.keep(self.kept | differing(key.as_slice(), self.last.as_slice()));
         }
-        let (stride, end) = (self.stride(), self.bytes.len());
+        let stride = self.stride();
+        let end = self.bytes.len();
         if end + stride > self.bytes.capacity() {
             self.bytes.reserve_exact(GROWTH_KEYS * stride);
         }
@@ -179,7 +183,8 @@ impl Chunk {
     /// capacity, and is compressed if that saves a third, because new keys mostly ascend and so
     /// rarely land in it.
     pub(super) fn split(&mut self) -> Self {
-        let (half, stride) = (self.len() / 2, self.stride());
+        let half = self.len() / 2;
+        let stride = self.stride();
         let last = self.key(half - 1);
         let bytes = self.bytes.drain(..half * stride).as_slice().to_vec();
         let mut lower = Self { last, kept: self.kept, bytes };
@@ -191,7 +196,8 @@ impl Chunk {
     }
 
     fn varying(&self) -> Columns {
-        let (first, mut changed) = (self.line(0), [0; KEY_BYTES_MAX]);
+        let first = self.line(0);
+        let mut changed = [0; KEY_BYTES_MAX];
         for line in self.bytes.chunks_exact(first.len()) {
             changed.iter_mut().zip(line).zip(first).for_each(|((bits, a), b)| *bits |= a ^ b);
         }
@@ -204,8 +210,8 @@ impl Chunk {
     fn keep(&mut self, kept: Columns) {
         if kept != self.kept {
             let mut bytes = Vec::with_capacity(self.len() * kept.count_ones() as usize);
-            let (old, new): (Vec<_>, Vec<_>) =
-                (positions(self.kept).take(self.stride()).collect(), positions(kept).collect());
+            let old: Vec<_> = positions(self.kept).take(self.stride()).collect();
+            let new: Vec<_> = positions(kept).collect();
             let key = &mut [0; KEY_BYTES_MAX][..self.last.as_slice().len()];
             key.copy_from_slice(self.last.as_slice());
             for line in self.bytes.chunks_exact(old.len()) {

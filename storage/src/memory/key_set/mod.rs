@@ -42,7 +42,8 @@ fn prefix(key: &Key) -> u64 {
 
 /// The first number below `end` for which `is_before` does not hold; `end` if there is none.
 fn partition_point(end: usize, is_before: impl Fn(usize) -> bool) -> usize {
-    let (mut low, mut high) = (0, end);
+    let mut low = 0;
+    let mut high = end;
     while low < high {
         let middle = usize::midpoint(low, high);
         if is_before(middle) {
@@ -182,7 +183,8 @@ mod tests {
             ),
             width in prop_oneof![2..10usize, Just(KEY_BYTES_MAX)],
         ) {
-            let (mut set, mut model) = (KeySet::new(width), BTreeSet::new());
+            let mut set = KeySet::new(width);
+            let mut model = BTreeSet::new();
             for (step, high, low, odd_column, bound_bytes) in steps {
                 let mut bytes = vec![3; width];
                 (bytes[width / 3], bytes[width - 1]) = (high, low);

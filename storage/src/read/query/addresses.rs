@@ -23,7 +23,8 @@ impl RowReader<'_> {
     pub(crate) fn default_address(&self, customer: UserId, since: u64) -> Result<CachedRow, Error> {
         let end =
             |revision, id| Bound::Included(Key::of(&(customer, revision, AddressId::new(id))));
-        let (low, high) = (end(REVISIONS.0, 0), end(REVISIONS.1, u128::MAX));
+        let low = end(REVISIONS.0, 0);
+        let high = end(REVISIONS.1, u128::MAX);
         for (.., id) in
             self.keys::<AddressesByCustomer>(low, high, Direction::Ascending, ADDRESSES_MAX)?
         {

@@ -38,7 +38,8 @@ impl ReadView {
             if wanted.peek().is_none() {
                 // An entry without movements counts as examined too, so the cursor moves past it.
                 let pool = pool.unwrap_or(PoolId::Product(ProductId::new(0)));
-                let (revision, offset) = (journal.stamp.revision, u32::MAX);
+                let revision = journal.stamp.revision;
+                let offset = u32::MAX;
                 return builder.push(LedgerKey { pool, revision, offset }, None);
             }
             wanted.all(|row| builder.push(row.key, Some(row)))
@@ -60,7 +61,8 @@ impl ReadView {
     ) -> Result<(), Error> {
         let table =
             table::find(LedgerByPool::TABLE).ok_or_else(|| self.rows().damaged("ledger"))?;
-        let (low, high) = (Bound::Included(Key::of(&(pool, first))), prefix_end(Key::of(&pool)));
+        let low = Bound::Included(Key::of(&(pool, first)));
+        let high = prefix_end(Key::of(&pool));
         let mut scan = self.rows().scan(table, low, high, Direction::Ascending)?;
         while let Some((key, _)) = scan.next_row()? {
             let damaged = || self.rows().damaged(LedgerByPool::NAME);

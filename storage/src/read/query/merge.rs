@@ -72,8 +72,8 @@ impl ReadView {
             let table = table::find(source.table).ok_or_else(|| self.rows().damaged("an index"))?;
             let first = source.key(&tickets.first);
             let end = tickets.end.map(|ticket| source.key(&ticket));
-            let (mut low, mut high) =
-                (Bound::Included(first), end.map_or(prefix_end(source.prefix), Bound::Excluded));
+            let mut low = Bound::Included(first);
+            let mut high = end.map_or(prefix_end(source.prefix), Bound::Excluded);
             match (direction, after.map(|cursor| source.key(&(cursor.ticket, cursor.id)))) {
                 (Direction::Ascending, Some(key)) if first <= key => low = Bound::Excluded(key),
                 (Direction::Descending, Some(key)) if end.is_none_or(|end| key < end) => {

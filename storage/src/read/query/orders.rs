@@ -117,7 +117,8 @@ impl ReadView {
     /// `fits`. Log time never goes back, so a binary search finds it.
     fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
         let newest = self.applied().revision.map_or(0, Revision::get);
-        let (mut low, mut high) = (0, newest.saturating_add(1));
+        let mut low = 0;
+        let mut high = newest.saturating_add(1);
         while low < high {
             let middle = low + (high - low) / 2;
             let from = Bound::Included(Key::of(&Revision::new(middle)));
@@ -172,7 +173,8 @@ impl ReadView {
         let mut pools = Vec::new();
         for id in row.iter().flat_map(|row| &row.extra.variants).chain([&product]) {
             let prefix = Key::of(id);
-            let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+            let low = Bound::Included(prefix);
+            let high = prefix_end(prefix);
             let sales =
                 self.rows().keys::<SalesByProduct>(low, high, Direction::Ascending, POOLS_MAX);
             pools.push(PoolId::Product(*id));

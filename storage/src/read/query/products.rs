@@ -70,7 +70,8 @@ impl ReadView {
         let word = words(text).into_iter().max_by_key(String::len)?;
         let part = word.as_bytes().get(..word.len().min(22))?;
         let prefix = Key::from_slice(part)?;
-        let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+        let low = Bound::Included(prefix);
+        let high = prefix_end(prefix);
         let keys =
             self.rows().keys::<ProductsByName>(low, high, Direction::Ascending, NAMES_MAX + 1);
         let keys = self.ok(keys)?;

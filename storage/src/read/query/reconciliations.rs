@@ -22,7 +22,8 @@ impl ReadView {
         limit: usize,
     ) -> Page<Arc<Reconciliation>, (u32, u8)> {
         let mut builder = PageBuilder::new(limit);
-        let (first, last) = (day.unwrap_or(0), day.unwrap_or(u32::MAX));
+        let first = day.unwrap_or(0);
+        let last = day.unwrap_or(u32::MAX);
         let mut low = Bound::Included(Key::of(&(first, 0u8)));
         let mut high = Bound::Included(Key::of(&(last, u8::MAX)));
         match (direction, after.map(|after| Bound::Excluded(Key::of(&after)))) {

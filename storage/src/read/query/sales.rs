@@ -45,7 +45,8 @@ impl ReadView {
         const EXAMINED_MAX: usize = 50;
         let newest = |closed: bool| {
             let prefix = Key::of(&(product, closed));
-            let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+            let low = Bound::Included(prefix);
+            let high = prefix_end(prefix);
             let keys =
                 self.rows().keys::<SalesByProduct>(low, high, Direction::Descending, EXAMINED_MAX);
             self.ok(keys)?
@@ -58,7 +59,8 @@ impl ReadView {
     /// Sales of one product that are not closed, newest first.
     pub fn open_sales_of(&self, product: ProductId, limit: usize) -> Vec<Arc<Sale>> {
         let prefix = Key::of(&(product, false));
-        let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+        let low = Bound::Included(prefix);
+        let high = prefix_end(prefix);
         let keys = self.rows().keys::<SalesByProduct>(low, high, Direction::Descending, limit);
         let keys = self.ok(keys).unwrap_or_default();
         keys.into_iter().filter_map(|(.., id)| self.get::<Sale>(id)).collect()

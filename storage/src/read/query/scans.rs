@@ -60,7 +60,8 @@ impl ReadView {
     {
         let mut builder = PageBuilder::new(limit);
         let prefix = Key::of(&customer);
-        let (mut low, mut high) = (Bound::Included(prefix), prefix_end(prefix));
+        let mut low = Bound::Included(prefix);
+        let mut high = prefix_end(prefix);
         if let Some(cursor) = after {
             let key = Bound::Excluded(Key::of(&(customer, cursor.ticket, cursor.id)));
             match direction {

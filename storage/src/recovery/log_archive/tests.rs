@@ -11,7 +11,9 @@ use crate::state::StateHash;
 
 /// A node that has archived these ranges, each at the time of its last revision.
 fn node(dir: &Path, name: &str, incarnation: u32, ranges: &[(u32, u32)]) -> ArchiveWriter {
-    let (cluster_uuid, name, state) = ("c".to_owned(), name.to_owned(), IdentityState::Active);
+    let cluster_uuid = "c".to_owned();
+    let name = name.to_owned();
+    let state = IdentityState::Active;
     let identity = Identity {
         format: 1,
         cluster_uuid,

@@ -150,7 +150,8 @@ impl BatchFile {
         cursor: &Cursor,
         meta: &StateMeta,
     ) -> io::Result<()> {
-        let (chunks_end, mut rest) = (out.len(), changes.map_or(&[][..], |changes| &changes.0));
+        let chunks_end = out.len();
+        let mut rest = changes.map_or(&[][..], |changes| &changes.0);
         out.reserve_exact(rest.len() + 24);
         if *cursor == Cursor::END {
             out.extend_from_slice(rest);
@@ -182,8 +183,10 @@ impl BatchFile {
     /// Fails if the file is damaged, or is from other rows or another build.
     pub(super) fn load(&mut self, meta: &StateMeta) -> io::Result<LiveIndexes> {
         let other = || io::Error::other("the file is damaged, or of other rows or another build");
-        let (wanted, file_bytes) = (mark(true, meta), self.file.len()?);
-        let (mut indexes, mut bytes) = (LiveIndexes::default(), Vec::new());
+        let wanted = mark(true, meta);
+        let file_bytes = self.file.len()?;
+        let mut indexes = LiveIndexes::default();
+        let mut bytes = Vec::new();
         let mut sets: Vec<&mut KeySet> = indexes.sets_mut().collect();
         loop {
             let left = file_bytes.checked_sub(self.at + 16).ok_or_else(other)?;
@@ -212,7 +215,8 @@ impl BatchFile {
 /// Applies a batch's chunks, additions and removals to the key sets. Returns how many of its bytes
 /// were chunks, or `None` if it is malformed.
 fn replay(mut rest: &[u8], sets: &mut [&mut KeySet]) -> Option<usize> {
-    let (all, mut chunk_bytes) = (rest.len(), 0);
+    let all = rest.len();
+    let mut chunk_bytes = 0;
     while !rest.is_empty() {
         let (kind, index, key) = take_head(&mut rest)?;
         let set = sets.get_mut(usize::from(index))?;

@@ -138,7 +138,8 @@ impl IndexFile {
             return Ok(());
         };
         self.current = Some(file);
-        let (from, to) = (self.dir.file(INDEX_FILE_NEW), self.dir.file(INDEX_FILE));
+        let from = self.dir.file(INDEX_FILE_NEW);
+        let to = self.dir.file(INDEX_FILE);
         if let Err(error) = self.dir.disk.rename(&from, &to) {
             self.give_up(&error);
         }

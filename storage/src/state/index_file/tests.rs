@@ -78,7 +78,8 @@ impl Node {
         self.work();
         let slice = self.file.slice(&self.indexes);
         self.work();
-        let (changes, keys) = (self.changes.take(), keys(&self.indexes.read()));
+        let changes = self.changes.take();
+        let keys = keys(&self.indexes.read());
         self.file.append(slice, Some(&changes), &meta(self.checkpoints.len()));
         self.checkpoints.push((keys, self.disk.journal_len()));
         self.file.switch().unwrap();
@@ -107,7 +108,8 @@ fn a_power_loss_at_any_call_leaves_the_indexes_of_the_checkpoint_that_survives()
     let mut point = node.disk.crash_points();
     let mut loaded = 0;
     while point.step() {
-        let (at, seed) = (point.at(), point.at() as u64);
+        let at = point.at();
+        let seed = point.at() as u64;
         let Some(last) = node.checkpoints.iter().rposition(|(_, calls)| *calls <= at) else {
             continue;
         };
@@ -168,7 +170,8 @@ fn the_file_grows_with_the_keys_and_not_with_the_past() {
 #[test]
 fn a_file_of_other_rows_or_one_that_is_cut_or_damaged_anywhere_is_not_used() {
     let node = Node::run(3);
-    let (dir, whole) = (&node.file.dir, node.bytes().unwrap());
+    let dir = &node.file.dir;
+    let whole = node.bytes().unwrap();
     assert!(node.is_saved() && read(dir, &meta(3)).is_none());
     let is_used = |bytes: &[u8]| {
         dir.disk.create(&dir.file(INDEX_FILE)).unwrap().write_at(0, bytes).unwrap();

@@ -30,7 +30,8 @@ fn a_signed_in_buyer_is_in_memory_and_never_stale() {
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
     let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
     let kim = Actor::User { id: KIM, role: Role::Customer };
-    let ([home, work], body) = ([1, 2].map(AddressId::new), || Sealed(vec![1; 60]));
+    let [home, work] = [1, 2].map(AddressId::new);
+    let body = || Sealed(vec![1; 60]);
     let add = |id| Action::AddressAdd(AddressAdd { id, body: body(), country: None });
     let issue = SessionIssue { id: SESSION, user: KIM, life_ms: 60_000 };
     let prefer =

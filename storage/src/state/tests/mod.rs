@@ -127,7 +127,8 @@ fn what_is_counted_is_what_is_unsaved_at_every_moment() {
     let options = StateOptions { checkpoint_bytes: 1, ..OPTIONS };
     let state = State::open(&dir, options, log).unwrap();
     let applying = AtomicBool::new(true);
-    let (mut looks, mut full) = (0, 0);
+    let mut looks = 0;
+    let mut full = 0;
     std::thread::scope(|scope| {
         scope.spawn(|| {
             for revision in 1..=ENTRIES {
@@ -331,10 +332,12 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
     }
     state.apply(&orders(22..80).collect::<Vec<_>>(), Bytes::new()).unwrap();
     state.checkpoint().unwrap();
-    let (shared, saved) = (state.shared(), state.shared().saved.lock());
+    let shared = state.shared();
+    let saved = state.shared().saved.lock();
     let keys = |index: table::Table| {
         let layers = Layers::over(BaseLayer::open(&saved.db, &shared.path).unwrap());
-        let (all, up) = (Bound::Unbounded, crate::memory::range::Direction::Ascending);
+        let all = Bound::Unbounded;
+        let up = crate::memory::range::Direction::Ascending;
         let mut scan = layers.scan(index, all, all, up, NEWEST).unwrap();
         std::iter::from_fn(|| scan.next_row().unwrap()).map(|(key, _)| key).collect::<Vec<_>>()
     };
@@ -359,7 +362,8 @@ fn live_keys(state: &State) -> Vec<Key> {
 }
 
 fn start(disk: &SimDisk, verify: bool) -> State {
-    let (disk, path) = (Arc::new(disk.clone()), "/data".as_ref());
+    let disk = Arc::new(disk.clone());
+    let path = "/data".as_ref();
     let dir = DataDir::open_lazy(disk, path, &PageCheck::default(), verify).unwrap();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     State::open_inline(&dir, StateOptions { checkpoint_bytes: 2_000, ..OPTIONS }, log).unwrap()
@@ -370,7 +374,8 @@ fn start(disk: &SimDisk, verify: bool) -> State {
 fn a_start_after_a_crash_uses_the_saved_indexes_unless_it_is_told_to_verify() {
     let disk = SimDisk::new().running();
     drop(directory_on(disk.clone()));
-    let (state, mark) = (start(&disk, false), Key::of(&(1u128, Revision::new(1))));
+    let state = start(&disk, false);
+    let mark = Key::of(&(1u128, Revision::new(1)));
     state.shared().applier.lock().layers.live.write().fill(ReceiptsByScope::TABLE, &mark);
     apply(&state, 1);
     for entry in orders(2..120).filter(|entry| entry.stamp.revision.get() % 4 != 1) {

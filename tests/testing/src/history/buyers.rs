@@ -13,10 +13,13 @@ use super::{ADMIN, History, buyer};
 impl History {
     /// Chooses a command that places an order, or leads to one later.
     pub(super) fn purchase(&mut self) -> (Actor, Action) {
-        let (customer, id, pass) = (self.some_customer(), self.fresh_order(), Pass::default());
+        let customer = self.some_customer();
+        let id = self.fresh_order();
+        let pass = Pass::default();
         let address = Some(if self.chance(25) { ShipTo::Later } else { self.address() });
         let is_short_hold = self.chance(70) && self.memory.level().has(Feature::ShortHolds);
-        let (kind, reserves) = (self.below(10), self.chance(60));
+        let kind = self.below(10);
+        let reserves = self.chance(60);
         let wisher = self.memory.all::<WishlistItem>().next().map(|it| it.customer);
         let action = match (kind, wisher) {
             (0, None) => Action::WishlistSet(WishlistSet { target: self.some_pool(), quantity: 1 }),
@@ -29,7 +32,8 @@ impl History {
                 );
             }
             (2..4, _) => {
-                let (id, target) = (WaitlistEntryId::new(id.get()), self.some_sale());
+                let id = WaitlistEntryId::new(id.get());
+                let target = self.some_sale();
                 let join =
                     WaitlistJoin { id, target, quantity: 1, address, pass, salt: Some([1; 32]) };
                 if reserves {

@@ -42,7 +42,8 @@ impl History {
 
     /// Chooses a report about an order's payment. Most often it answers the call that the order waits for.
     pub(super) fn report(&mut self, order: &Order) -> Action {
-        let (id, attempt) = (order.id, order.payment.attempt);
+        let id = order.id;
+        let attempt = order.payment.attempt;
         let provider = order.payment.method.as_ref().map_or(Provider::Stripe, |it| it.provider);
         let said = |settlement| Action::PaymentSettle(PaymentSettle { order: id, settlement });
         let reported =
@@ -100,7 +101,8 @@ impl History {
 
     /// Returns the order's first charge with a refund that was made at the provider, or with a dispute.
     fn surprise(&mut self, order: &Order) -> Option<Charge> {
-        let (capture, provider_ref) = (order.payment.capture(0)?, format!("re_{}", self.fresh()));
+        let capture = order.payment.capture(0)?;
+        let provider_ref = format!("re_{}", self.fresh());
         let mut charge = Charge {
             provider_ref: capture.provider_ref.clone(),
             amount: capture.amount,

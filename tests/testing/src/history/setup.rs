@@ -52,7 +52,8 @@ impl History {
         }
         for number in 1..=CUSTOMERS {
             let account = Account { email_index: EmailIndex([number; 32]), ..samples::account() };
-            let (data_key, account) = (Some(Sealed(vec![number; 66])), Some(account));
+            let data_key = Some(Sealed(vec![number; 66]));
+            let account = Some(account);
             self.memory.put(User {
                 data_key,
                 account,
@@ -67,7 +68,8 @@ impl History {
                 ..ProductExtra::default()
             };
             let product = fixture::product(id, if id == HOODIE { 0 } else { 60 });
-            let (name, price) = (name.to_owned(), price(amount));
+            let name = name.to_owned();
+            let price = price(amount);
             self.must(Action::ProductCreate(ProductCreate {
                 name,
                 price,
@@ -77,8 +79,8 @@ impl History {
             }));
         }
         for (id, size) in SIZES.into_iter().zip(["M", "L"]) {
-            let (options, extra) =
-                ([("Size".to_owned(), size.to_owned())].into(), VariantCreateExtra::default());
+            let options = [("Size".to_owned(), size.to_owned())].into();
+            let extra = VariantCreateExtra::default();
             let variant = VariantCreate {
                 id,
                 parent: HOODIE,
@@ -116,7 +118,8 @@ impl History {
                 ..fixture::sale(SECOND_SALE, HOODIE, 0)
             }));
         }
-        let (profile, settings) = (self.new_profile(), self.new_settings());
+        let profile = self.new_profile();
+        let settings = self.new_settings();
         self.must(profile);
         self.must(settings);
     }
@@ -153,7 +156,8 @@ impl History {
 
     /// Chooses a command of staff that names no order, but may change orders or what can be done with them.
     pub(super) fn change_of_shop(&mut self) -> Action {
-        let (sale, id) = (self.pick(&[LAMP_SALE, HOODIE_SALE]), self.some_customer());
+        let sale = self.pick(&[LAMP_SALE, HOODIE_SALE]);
+        let id = self.some_customer();
         let if_version = self.memory.get::<User>(id).map_or(0, |it| it.row.version);
         let reason = Sealed(vec![1; 40]);
         match self.below(24) {
@@ -184,7 +188,8 @@ impl History {
             18 => Action::SaleClose(SaleClose { id: sale, if_version: None }),
             19 => Action::SaleRefundRetry(SaleRefundRetry { id: sale, reason: None }),
             20..22 => {
-                let (pool, adjustment) = (self.some_sale(), Adjustment::In);
+                let pool = self.some_sale();
+                let adjustment = Adjustment::In;
                 Action::StockAdjust(StockAdjust { pool, adjustment, quantity: 1, note: None })
             }
             _ => self.new_shipping_day(),

@@ -32,7 +32,8 @@ impl History {
 
     fn exchange(&mut self, order: &Order) -> Action {
         let id = order.id;
-        let (from, to) = (self.pick(&order.lines).pool, self.some_size());
+        let from = self.pick(&order.lines).pool;
+        let to = self.some_size();
         Action::OrderExchange(OrderExchange {
             id,
             from,
@@ -48,7 +49,9 @@ impl History {
     }
 
     fn about_money(&mut self, order: &Order) -> Action {
-        let (id, amount, received_at) = (order.id, self.some_amount(order), self.some_time());
+        let id = order.id;
+        let amount = self.some_amount(order);
+        let received_at = self.some_time();
         let reference = self.chance(50).then(|| format!("Ann Lee {}", self.fresh()).into());
         let reason = Sealed(vec![1; 40]);
         // Only a part payment can be waived, and few orders have one.
@@ -62,8 +65,9 @@ impl History {
                 settlement: Settlement::PaidOutside { reference },
             }),
             3..6 => {
-                let (amount, accept_difference, late) =
-                    (Some(amount), self.chance(80), self.chance(60));
+                let amount = Some(amount);
+                let accept_difference = self.chance(80);
+                let late = self.chance(60);
                 Action::TransferRecord(TransferRecord {
                     order: id,
                     reference,
@@ -104,7 +108,8 @@ impl History {
                 })
             }
             11..14 => {
-                let (number, amount) = (self.pick(&[1, 1, 2]), self.chance(50).then_some(amount));
+                let number = self.pick(&[1, 1, 2]);
+                let amount = self.chance(50).then_some(amount);
                 Action::TransferReverse(TransferReverse { order: id, number, amount, received_at })
             }
             14 => Action::TransferWaive(TransferWaive { order: id }),
@@ -112,8 +117,8 @@ impl History {
                 Action::OrderRefund(OrderRefund { amount: Some(amount), ..OrderRefund::whole(id) })
             }
             16 => {
-                let (target, more) =
-                    (ExtensionTarget::Order(id), ExtensionLength::Add(10 * MINUTE));
+                let target = ExtensionTarget::Order(id);
+                let more = ExtensionLength::Add(10 * MINUTE);
                 Action::OrderExtend(OrderExtend { target, more })
             }
             17..19 => Action::OrderReinstate(OrderReinstate {
@@ -138,7 +143,8 @@ impl History {
     }
 
     pub(super) fn about_review(&mut self, order: &Order) -> Action {
-        let (order, reason) = (order.id, Sealed(vec![1; 40]));
+        let order = order.id;
+        let reason = Sealed(vec![1; 40]);
         if self.chance(50) {
             Action::RefundRetry(RefundRetry { order, reason })
         } else {
@@ -179,8 +185,8 @@ impl History {
             6 => Action::OrderAddressSet(self.new_address(order)),
             7 => self.exchange(order),
             8 => {
-                let (lines, restock) =
-                    (self.some_units(order), self.pick(&[None, Some(true), Some(false)]));
+                let lines = self.some_units(order);
+                let restock = self.pick(&[None, Some(true), Some(false)]);
                 Action::OrderRefund(OrderRefund { lines, restock, ..OrderRefund::whole(id) })
             }
             9 => Action::OrderCancel(OrderCancel { id }),
@@ -189,7 +195,8 @@ impl History {
                 restock: self.chance(50),
             }),
             _ => {
-                let (statement, received_at) = (self.statement(order), self.some_time());
+                let statement = self.statement(order);
+                let received_at = self.some_time();
                 Action::WithdrawalRecord(WithdrawalRecord { statement, received_at })
             }
         }
@@ -197,7 +204,8 @@ impl History {
 
     /// Chooses a decision about what the buyer has asked for.
     fn decision(&mut self, order: &Order) -> Action {
-        let (id, reason) = (order.id, "It has left already.".to_owned());
+        let id = order.id;
+        let reason = "It has left already.".to_owned();
         let likely: &[usize] = match order.status {
             _ if self.chance(25) => &[0, 1, 2, 3, 4, 5],
             _ if order.has_open_withdrawal() => &[2],
@@ -207,7 +215,8 @@ impl History {
         };
         match self.pick(likely) {
             0 => {
-                let (restock, mut extra) = (self.chance(70), ReturnReceiveExtra::default());
+                let restock = self.chance(70);
+                let mut extra = ReturnReceiveExtra::default();
                 extra.lines.extend(
                     self.some_units(order).into_iter().map(|units| ReceivedLine { units, restock }),
                 );

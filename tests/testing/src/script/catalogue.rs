@@ -45,7 +45,8 @@ impl<S: Store> Script<S> {
             "sale" => self.sale_create(args)?,
             "update" => self.sale_update(args)?,
             "pause" | "resume" | "close" => {
-                let (id, if_version) = (self.sale(name(args)?), number(args, "version")?);
+                let id = self.sale(name(args)?);
+                let if_version = number(args, "version")?;
                 match verb {
                     "pause" => Action::SalePause(SalePause { id, if_version }),
                     "resume" => Action::SaleResume(SaleResume { id, if_version }),
@@ -53,7 +54,8 @@ impl<S: Store> Script<S> {
                 }
             }
             "adjust" => {
-                let (pool, way) = (self.pool(name(args)?), name(args)?);
+                let pool = self.pool(name(args)?);
+                let way = name(args)?;
                 let adjustment = match way {
                     "in" => Adjustment::In,
                     "out" => Adjustment::Out,
@@ -65,7 +67,8 @@ impl<S: Store> Script<S> {
                 Action::StockAdjust(StockAdjust { pool, adjustment, quantity, note: None })
             }
             "allot" => {
-                let (id, way) = (self.sale(name(args)?), name(args)?);
+                let id = self.sale(name(args)?);
+                let way = name(args)?;
                 let allotment = match way {
                     "up" => Allotment::UpFromGeneral,
                     "new" => Allotment::UpFromNew,

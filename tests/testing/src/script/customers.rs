@@ -32,8 +32,10 @@ impl<S: Store> Script<S> {
             "wish" | "unwish" | "clear_wishes" | "order_wishes" => self.wishlist(verb, args)?,
             "join" => {
                 let id = WaitlistEntryId::new(self.bits(name(args)?));
-                let (target, quantity) = (self.pool(name(args)?), name(args)?.parse()?);
-                let (address, salt) = (self.ship_to(args), [id.get().to_le_bytes()[0]; 32]);
+                let target = self.pool(name(args)?);
+                let quantity = name(args)?.parse()?;
+                let address = self.ship_to(args);
+                let salt = [id.get().to_le_bytes()[0]; 32];
                 Action::WaitlistJoin(WaitlistJoin {
                     id,
                     target,
@@ -69,9 +71,13 @@ impl<S: Store> Script<S> {
     /// Gives customers an account, so that they get mails.
     pub(super) fn sign_up(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<(), Fail> {
         while let Some(name) = args.next_pos() {
-            let (bits, mac, sealed) = (self.bits(name), padded(name), || Sealed(name.into()));
-            let (email, proof) = (EmailIndex(mac), mac);
-            let (purpose, effect) = (CodePurpose::SignUp, EffectId::new(bits));
+            let bits = self.bits(name);
+            let mac = padded(name);
+            let sealed = || Sealed(name.into());
+            let email = EmailIndex(mac);
+            let proof = mac;
+            let purpose = CodePurpose::SignUp;
+            let effect = EffectId::new(bits);
             let account = Account {
                 email_index: email,
                 email_key: 1,
@@ -81,7 +87,9 @@ impl<S: Store> Script<S> {
                 password_version: 1,
                 language: Language::English,
             };
-            let (id, data_key, letter) = (UserId::new(bits), sealed(), sealed());
+            let id = UserId::new(bits);
+            let data_key = sealed();
+            let letter = sealed();
             for action in [
                 Action::EmailCodeRequest(EmailCodeRequest { purpose, email, mac, effect, letter }),
                 Action::EmailCodeConfirm(EmailCodeConfirm { email, mac, proof }),
@@ -142,7 +150,8 @@ impl<S: Store> Script<S> {
     fn wishlist(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Result<Action, Fail> {
         Ok(match verb {
             "wish" => {
-                let (target, quantity) = (self.pool(name(args)?), name(args)?.parse()?);
+                let target = self.pool(name(args)?);
+                let quantity = name(args)?.parse()?;
                 Action::WishlistSet(WishlistSet { target, quantity })
             }
             "unwish" => Action::WishlistRemove(WishlistRemove { target: self.pool(name(args)?) }),

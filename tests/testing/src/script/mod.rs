@@ -238,7 +238,8 @@ impl<S: Store> goldenscript::Runner for Script<S> {
     type Command = Line;
 
     fn run(&mut self, line: &Line, context: &Context) -> Reply {
-        let (verb, mut args) = (line.name.as_str(), line.consume_args());
+        let verb = line.name.as_str();
+        let mut args = line.consume_args();
         if let Some(now) = millis(&mut args, "at_ms")? {
             self.now = Millis::new(now);
         }

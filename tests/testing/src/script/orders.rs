@@ -72,7 +72,8 @@ impl<S: Store> Script<S> {
                 (id, lines) => Action::OrderReturnLines(OrderReturnLines { id, lines }),
             },
             "receive" => {
-                let (id, way) = (self.order(name(args)?), name(args)?);
+                let id = self.order(name(args)?);
+                let way = name(args)?;
                 Action::ReturnReceive(ReturnReceive {
                     id,
                     restock: way == "restock",

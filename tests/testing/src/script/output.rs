@@ -117,8 +117,10 @@ fn event_shown(event: &Event) -> String {
             format!("{name} {payment} amount={amount}")
         }
         Event::StockChanged { pool, balances, waiting } => {
-            let (available, held) = (balances.available, balances.held);
-            let (sold, scrapped) = (balances.sold, balances.scrapped);
+            let available = balances.available;
+            let held = balances.held;
+            let sold = balances.sold;
+            let scrapped = balances.scrapped;
             let pool = pool_shown(*pool);
             let line = if *waiting > 0 { format!(" waiting={waiting}") } else { String::new() };
             format!(
@@ -164,7 +166,8 @@ pub(super) fn text_of(body: &Sealed) -> String {
 pub(super) fn entry_shown(entry: &WaitlistEntry) -> String {
     let reason = entry.reason.map_or("-", EntryEnd::as_str);
     let order = entry.order.map_or_else(|| "-".into(), |id| id.to_string());
-    let (status, quantity) = (entry.status.as_str(), entry.quantity);
+    let status = entry.status.as_str();
+    let quantity = entry.quantity;
     format!("{} {status} quantity={quantity} order={order} reason={reason}", entry.id)
 }
 

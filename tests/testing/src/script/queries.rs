@@ -193,13 +193,15 @@ impl<S: Store> Script<S> {
 fn details(order: &Order) -> Reply {
     let mut out = String::new();
     for refund in refunds::listed(order).iter() {
-        let (status, reason) = (refund.status.as_str(), refund.reason.as_str());
+        let status = refund.status.as_str();
+        let reason = refund.reason.as_str();
         let note =
             refund.note.as_ref().map_or_else(String::new, |note| format!(" {:?}", typed(note)));
         writeln!(out, "  refund {} {status} {reason}{note}", refund.amount)?;
     }
     for line in order.lines.iter().filter(|line| line.extra.refunded_quantity > 0) {
-        let (pool, refunded) = (pool_shown(line.pool), line.extra.refunded_quantity);
+        let pool = pool_shown(line.pool);
+        let refunded = line.extra.refunded_quantity;
         writeln!(out, "  line {pool} quantity={} refunded={refunded}", line.quantity)?;
     }
     let extra = &order.extra;

@@ -76,7 +76,8 @@ impl<S: Store> Script<S> {
         while let Some(name) = args.next_pos() {
             let id = self.order(name);
             let order = self.store.view().order(id).ok_or("no such order")?;
-            let (tax, refunded) = (order.tax(), order.refunded_tax());
+            let tax = order.tax();
+            let refunded = order.refunded_tax();
             writeln!(out, "{name} total={} tax={tax} refunded_tax={refunded}", order.total)?;
             for share in order.tax_shares() {
                 writeln!(

@@ -100,9 +100,11 @@ fn is_payable(order: &Value) -> bool {
 
 impl Books {
     pub(super) fn new(url: &str) -> Self {
-        let (url, currency) = (url.to_owned(), "EUR".to_owned());
+        let url = url.to_owned();
+        let currency = "EUR".to_owned();
         // Many hosts block these methods.
-        let (gateways, blocked) = (vec!["card"], vec!["PUT /", "PATCH /", "DELETE /"]);
+        let gateways = vec!["card"];
+        let blocked = vec!["PUT /", "PATCH /", "DELETE /"];
         Self {
             url,
             currency,

@@ -157,7 +157,8 @@ impl Books {
     /// Creates and returns an order, adding tax to the net amounts in `body`. Accepts any currency,
     /// and lines with unknown products.
     fn create(&mut self, body: &Value) -> Value {
-        let (mut order, id) = (body.clone(), self.orders.len() + 1);
+        let mut order = body.clone();
+        let id = self.orders.len() + 1;
         let is_known = |line: &&Value| {
             self.products
                 .iter()

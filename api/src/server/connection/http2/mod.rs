@@ -66,13 +66,16 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
     mut stopping: watch::Receiver<bool>,
     another: impl Fn() -> Option<P>,
 ) {
-    let (peer, idle_timeout) = (Some(peer), gate.idle_timeout);
+    let peer = Some(peer);
+    let idle_timeout = gate.idle_timeout;
     let requests = Requests { gate, scope: slot.scope, peer, phase: Arc::default() };
     let phase = Arc::clone(&requests.phase);
-    let (eviction, born) = (slot.eviction(), Instant::now());
+    let eviction = slot.eviction();
+    let born = Instant::now();
     let state = Mutex::new(State { slot: Some(slot), ..State::default() });
     let shared = Arc::new(Shared { state, changed: Notify::new() });
-    let (counted, stop) = (Arc::clone(&shared), stopping.clone());
+    let counted = Arc::clone(&shared);
+    let stop = stopping.clone();
     let service = service_fn(move |request| {
         let exchange = Exchange::begin(&counted, &another);
         // Boxed, or the task of an event stream would keep room for its handler until the stream ends.
@@ -122,7 +125,8 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
         } else if idle.is_none_or(|idle| idle >= UNUSED_TIME) {
             state.report_idleness();
         }
-        let (closes, begun_at) = (state.closes, state.begun_at);
+        let closes = state.closes;
+        let begun_at = state.begun_at;
         let is_new = begun_at.unwrap_or(born).elapsed() < LOOK_PERIOD;
         let rests = !is_new && !closes && told_at.is_none() && state.unsent.is_empty();
         state.rests = rests;

@@ -39,7 +39,8 @@ impl Server {
             .route("/drained", get(async || [(CONNECTION, "close")]))
             .route("/events", get(move || async move { ([(CONTENT_TYPE, MEDIA)], silence()) }));
         let (client, server) = tokio::io::duplex(1 << 20);
-        let ((stop, stopping), places) = (watch::channel(false), Arc::new(Semaphore::new(1)));
+        let (stop, stopping) = watch::channel(false);
+        let places = Arc::new(Semaphore::new(1));
         let another = move || Arc::clone(&places).try_acquire_owned().ok();
         let peer = IpAddr::from([192, 0, 2, 1]);
         let slots = ApiOptions { max_connections: 1, ..ApiOptions::default() }.slots();
@@ -81,7 +82,8 @@ async fn routes_see_one_host_and_a_path() {
     let response = client.send_request(ask("/echo?a=1")).await.unwrap();
     assert_eq!(response.collect().await.unwrap().to_bytes(), r#""shop.example" /echo?a=1"#);
     for (name, count, status) in [("host", 1, 400), ("a", HEADERS_MAX, 431)] {
-        let ((_server, mut client), mut request) = (connect().await, ask("/echo"));
+        let (_server, mut client) = connect().await;
+        let mut request = ask("/echo");
         for _ in 0..count {
             request.headers_mut().append(name, HeaderValue::from_static("other.example"));
         }
@@ -92,7 +94,8 @@ async fn routes_see_one_host_and_a_path() {
 #[tokio::test(start_paused = true)]
 async fn a_slow_reader_gets_everything_and_pings_do_not_keep_it_connected() {
     let (server, mut client) = connect().await;
-    let (mut response, mut read) = (client.send_request(ask("/long")).await.unwrap(), 0);
+    let mut response = client.send_request(ask("/long")).await.unwrap();
+    let mut read = 0;
     while let Some(frame) = response.frame().await {
         read += frame.unwrap().into_data().unwrap().len();
         sleep(Duration::from_secs(5)).await;

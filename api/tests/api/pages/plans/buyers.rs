@@ -13,7 +13,8 @@ async fn a_place_asks_for_fewer_in_its_room_and_in_the_account() {
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 3).await;
-    let (mut buyer, action) = (Browser::of_customer(&site, 1), format!("{room}/quantity"));
+    let mut buyer = Browser::of_customer(&site, 1);
+    let action = format!("{room}/quantity");
     let receipt = async |buyer: &mut Browser<'_>| {
         buyer.open(&format!("{room}/receipt")).await;
         buyer.page.clone()
@@ -142,8 +143,8 @@ async fn cancellation_terms_are_shown_before_buying_and_then_hide_the_button() {
             buyer.shows(before);
         }
         let order = place(&site, &site.customer(user), &[(&sale, 1)]).await;
-        let (page, cancel) =
-            (path(&order, "/orders", ""), path(&order, "/orders", "/cancellations"));
+        let page = path(&order, "/orders", "");
+        let cancel = path(&order, "/orders", "/cancellations");
         buyer.open(&page).await;
         let form = buyer.form(&cancel, &[("confirmed", "true")]);
         step(&site, &order, "settlements", json!({})).await;
@@ -172,7 +173,8 @@ async fn an_order_shows_the_new_date_and_its_receipt_what_held() {
     let order = paid(&site, 1, &[(&sale_of(&site, &lamp, json!({})).await, 1)]).await;
     change(&site, "products", &lamp, json!({ "ships_from": "2031-06-01" })).await;
     edit(&site, "/v1/admin/shop", seller("New GmbH")).await;
-    let (mut buyer, page) = (Browser::of_customer(&site, 1), path(&order, "/orders", ""));
+    let mut buyer = Browser::of_customer(&site, 1);
+    let page = path(&order, "/orders", "");
     buyer.open_until(&page, "The date has changed since you ordered").await;
     buyer.shows("Jun");
     step(&site, &order, "shipments", json!({})).await;

@@ -66,7 +66,8 @@ async fn every_form_of_an_order_is_refused_from_a_stale_page() {
         .await;
     let sale =
         sale_of(&site, &product(&site, "Lamp", 50, json!({})).await, json!({ "units": 50 })).await;
-    let (mut admin, mut tried) = (staff(&site, Role::Admin), BTreeSet::new());
+    let mut admin = staff(&site, Role::Admin);
+    let mut tried = BTreeSet::new();
     for (user, steps) in (1..).zip(STATES) {
         let order = order_after(&site, user, &sale, steps).await;
         admin.open(&path(&order, "/console/orders", "")).await;
@@ -112,12 +113,13 @@ async fn correcting_a_phone_number_does_not_undo_the_buyers_new_street() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 1)]).await;
-    let (mut support, mut buyer) = (staff(&site, Role::Support), Browser::of_customer(&site, 1));
+    let mut support = staff(&site, Role::Support);
+    let mut buyer = Browser::of_customer(&site, 1);
     support.open(&path(&order, "/console/orders", "")).await;
     buyer.open(&path(&order, "/orders", "")).await;
     let address = |phone, line1| [("recipient", "Kim"), ("phone", phone), ("line1", line1)];
-    let (staff_form, buyer_form) =
-        (path(&order, "/console/orders", "/address"), path(&order, "/orders", "/address"));
+    let staff_form = path(&order, "/console/orders", "/address");
+    let buyer_form = path(&order, "/orders", "/address");
     buyer.submit(&buyer_form, &address("010-1234-5678", "New Road 9")).await;
     support.submit(&staff_form, &address("010-9999-0000", "Road 1")).await;
     assert_eq!(support.status, 412);
@@ -137,7 +139,8 @@ async fn correcting_a_phone_number_does_not_undo_the_buyers_new_street() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_edit_that_is_sent_again_keeps_the_colleagues_change() {
     let site = shop().await;
-    let (mut admin, lamp) = (staff(&site, Role::Admin), product(&site, "Lamp", 5, json!({})).await);
+    let mut admin = staff(&site, Role::Admin);
+    let lamp = product(&site, "Lamp", 5, json!({})).await;
     let editor = path(&lamp, "/console/products", "/edit");
     admin.open(&editor).await;
     change(&site, "products", &lamp, json!({ "name": "Desk lamp" })).await;

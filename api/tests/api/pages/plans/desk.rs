@@ -42,8 +42,8 @@ async fn staff_find_pack_and_sum_up_their_orders() {
     let site = shop().await;
     let lamp = product(&site, "Lamp <b>", 5, json!({ "tax_basis_points": 2_500 })).await;
     let sale = sale_of(&site, &lamp, json!({})).await;
-    let (order, unpaid) =
-        (paid(&site, 1, &[(&sale, 2)]).await, place(&site, &site.customer(2), &[(&sale, 1)]).await);
+    let order = paid(&site, 1, &[(&sale, 2)]).await;
+    let unpaid = place(&site, &site.customer(2), &[(&sale, 1)]).await;
     let mut admin = staff(&site, Role::Admin);
     admin.open(&format!("/console/orders?q=Order+{}+thanks", text(&order, "number"))).await;
     assert_eq!(admin.path, path(&order, "/console/orders", ""));

@@ -21,9 +21,10 @@ async fn a_preview_counts_the_line_for_each_change_that_starts_a_notice() {
     for user in 1..=2 {
         join(&site, user, &draw, 1).await;
     }
-    let (later, end) = (site.instant(2 * HOUR_MS), site.instant(9 * HOUR_MS));
-    let (sale, product) =
-        (path(&draw, "/console/sales", "/edit"), path(&lamp, "/console/products", "/edit"));
+    let later = site.instant(2 * HOUR_MS);
+    let end = site.instant(9 * HOUR_MS);
+    let sale = path(&draw, "/console/sales", "/edit");
+    let product = path(&lamp, "/console/products", "/edit");
     for (page, field, value, is_mailed) in [
         (&*sale, "price", "129", true),
         (&sale, "per_customer_limit", "1", true),
@@ -96,7 +97,8 @@ async fn a_new_price_names_the_sales_that_follow_and_those_that_keep_theirs() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 20, json!({})).await;
-    let (form, opens_at) = (path(&lamp, "/console/products", ""), site.instant(HOUR_MS));
+    let form = path(&lamp, "/console/products", "");
+    let opens_at = site.instant(HOUR_MS);
     let mut sales = Vec::new();
     for (title, price) in [("Empty", ""), ("Same", "12.90"), ("Own <b>", "9.90")] {
         admin.open(&format!("/console/sales/new?product_id={}", text(&lamp, "id"))).await;
@@ -114,8 +116,8 @@ async fn a_new_price_names_the_sales_that_follow_and_those_that_keep_theirs() {
     sale_of(&site, &lamp, json!({ "title": "Open" })).await;
 
     // This form is made before the product's price changes, and sent after it.
-    let (mut other, editor) =
-        (staff(&site, Role::Admin), path(&sales[0], "/console/sales", "/edit"));
+    let mut other = staff(&site, Role::Admin);
+    let editor = path(&sales[0], "/console/sales", "/edit");
     other.open(&editor).await;
     admin.fill_in(&format!("{form}/edit"), &[("price", "129")]).await;
     admin.shows("The sale “Empty” takes the new price.");
@@ -143,8 +145,8 @@ async fn an_open_sale_gets_a_time_to_pay_a_variant_and_while_paused_new_prices()
     let mut admin = staff(&site, Role::Operator);
     let shoe = product(&site, "Shoe", 0, json!({})).await;
     let sale = sale_in_sizes(&site, &shoe, &[&size(&site, &shoe, "41").await]).await;
-    let (page, editor) =
-        (path(&sale, "/console/sales", ""), path(&sale, "/console/sales", "/edit"));
+    let page = path(&sale, "/console/sales", "");
+    let editor = path(&sale, "/console/sales", "/edit");
     admin.open(&editor).await;
     admin.shows("To change the price, pause the sale first.");
     admin.lacks("name=\"price\"");
@@ -154,7 +156,8 @@ async fn an_open_sale_gets_a_time_to_pay_a_variant_and_while_paused_new_prices()
     admin.lacks("Change price");
     admin.lacks("/variants");
 
-    let (large, add) = (size(&site, &shoe, "42").await, format!("{page}/variants"));
+    let large = size(&site, &shoe, "42").await;
+    let add = format!("{page}/variants");
     admin.open_until(&page, "42 (5)").await;
     admin.submit(&add, &[("product_id", text(&large, "id")), ("units", "6")]).await;
     assert_eq!(admin.status, 409);
@@ -250,10 +253,8 @@ async fn a_code_is_withdrawn_and_one_of_another_sale_is_named() {
             .await;
     let made =
         act(&site, &path(&sale, "/sales", "/access-codes"), json!({ "count": 1, "uses": 5 })).await;
-    let (code, action) = (
-        made["codes"][0].as_str().unwrap(),
-        path(&sale, "/console/sales", "/access-code-revocations"),
-    );
+    let code = made["codes"][0].as_str().unwrap();
+    let action = path(&sale, "/console/sales", "/access-code-revocations");
     admin.open(&path(&sale, "/console/sales", "")).await;
     admin.submit(&action, &[("codes", "7K3M-Q9XD-2HRT-B8WN")]).await;
     admin.shows("This is not an access code of this sale.");

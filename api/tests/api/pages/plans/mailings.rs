@@ -43,7 +43,8 @@ async fn a_message_is_previewed_tried_and_sent_once_and_stays_text() {
     site.mailed(|mail| is_for(mail, "root@example.com").then_some(())).await;
     assert!(!site.mails().iter().any(|mail| is_for(mail, "kim@example.com")));
 
-    let (form, mut ends) = (root.form(&page, &[("step", "send"), typed[1], typed[2]]), Vec::new());
+    let form = root.form(&page, &[("step", "send"), typed[1], typed[2]]);
+    let mut ends = Vec::new();
     for _ in 0..2 {
         root.path.clone_from(&page);
         root.request(Some(form.clone())).await;
@@ -66,12 +67,12 @@ async fn a_message_is_previewed_tried_and_sent_once_and_stays_text() {
 async fn an_admin_calls_a_sale_off_and_every_page_says_so() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
-    let (order, shipped) =
-        (paid(&site, 1, &[(&sale, 3)]).await, paid(&site, 2, &[(&sale, 2)]).await);
+    let order = paid(&site, 1, &[(&sale, 3)]).await;
+    let shipped = paid(&site, 2, &[(&sale, 2)]).await;
     step(&site, &shipped, "shipments", json!({})).await;
     let room = join(&site, 3, &sale, 1).await;
-    let (page, ask) =
-        (path(&sale, "/console/sales", ""), path(&sale, "/console/sales", "/cancellations"));
+    let page = path(&sale, "/console/sales", "");
+    let ask = path(&sale, "/console/sales", "/cancellations");
     let mut operator = staff(&site, Role::Operator);
     operator.open(&page).await;
     operator.lacks(&ask);

@@ -141,7 +141,8 @@ async fn level_2_offers_nothing_new_and_promises_no_notice() {
     }
 
     let shoe = product(&site, "Shoe", 0, json!({ "no_shipping": true, "returnable": false })).await;
-    let (small, _) = (size(&site, &shoe, "41").await, size(&site, &shoe, "42").await);
+    let small = size(&site, &shoe, "41").await;
+    let _ = size(&site, &shoe, "42").await;
     let sale = sale_in_sizes(&site, &shoe, &[&small]).await;
     let order = paid(&site, 1, &[(&json!({ "id": sale["variants"][0]["sale_id"] }), 1)]).await;
     act(&site, &path(&sale, "/sales", "/pauses"), json!({})).await;

@@ -31,8 +31,10 @@ async fn latest_order(site: &Site) -> Value {
 async fn a_cancellation_that_was_confirmed_after_the_slip_was_printed_waits_for_staff() {
     let (site, lamp) = bank_shop(json!({})).await;
     let order = paid(&site, 1, &[(&on_sale(&site, &lamp).await, 1)]).await;
-    let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));
-    let (page, cancel) = (path(&order, "/orders", ""), path(&order, "/orders", "/cancellations"));
+    let mut ann = Browser::of_customer(&site, 1);
+    let mut admin = staff(&site, Role::Admin);
+    let page = path(&order, "/orders", "");
+    let cancel = path(&order, "/orders", "/cancellations");
     ann.open(&page).await;
     ann.submit(&cancel, &[]).await;
     print_slips(&mut admin).await;
@@ -64,7 +66,8 @@ async fn a_cancellation_that_was_confirmed_after_the_slip_was_printed_waits_for_
 async fn a_withdrawal_from_a_packed_order_refunds_nothing() {
     let (site, lamp) = bank_shop(json!({ "withdrawal": true })).await;
     let order = paid(&site, 1, &[(&on_sale(&site, &lamp).await, 1)]).await;
-    let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));
+    let mut ann = Browser::of_customer(&site, 1);
+    let mut admin = staff(&site, Role::Admin);
     print_slips(&mut admin).await;
     let form = path(&order, "/orders", "/withdrawals");
     ann.open(&form).await;
@@ -78,7 +81,8 @@ async fn the_withdrawal_form_says_that_a_second_statement_includes_the_first() {
     let (site, lamp) = bank_shop(json!({ "withdrawal": true })).await;
     let sale = on_sale(&site, &lamp).await;
     let order = paid(&site, 1, &[(&sale, 3)]).await;
-    let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));
+    let mut ann = Browser::of_customer(&site, 1);
+    let mut admin = staff(&site, Role::Admin);
     print_slips(&mut admin).await;
     let form = path(&order, "/orders", "/withdrawals");
     ann.open(&form).await;
@@ -94,7 +98,8 @@ async fn the_withdrawal_form_says_that_a_second_statement_includes_the_first() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_click_is_a_short_hold_and_an_old_page_reserves_again_after_a_cancellation() {
     let (site, lamp) = bank_shop(json!({})).await;
-    let (mut ann, mut admin) = (Browser::of_customer(&site, 1), staff(&site, Role::Admin));
+    let mut ann = Browser::of_customer(&site, 1);
+    let mut admin = staff(&site, Role::Admin);
     ann.open(&path(&lamp, "/products", "")).await;
     let old_page = ann.page.clone();
     let mut ids = Vec::new();
@@ -167,10 +172,8 @@ async fn the_console_asks_before_an_odd_amount_an_odd_date_or_a_higher_total() {
         ),
         ("/transfers", &[("amount", "1900")], "You entered €1,900.00"),
     ] {
-        let (action, version) = (
-            path(&order, "/console/orders", step),
-            order_now(&site, &order).await["version"].take(),
-        );
+        let action = path(&order, "/console/orders", step);
+        let version = order_now(&site, &order).await["version"].take();
         admin.open(&path(&order, "/console/orders", "")).await;
         admin.submit(&action, typed).await;
         admin.shows(question);
@@ -184,7 +187,8 @@ async fn the_console_asks_before_an_odd_amount_an_odd_date_or_a_higher_total() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_page_of_a_blocked_buyer_cancels_their_unpaid_orders() {
     let (site, lamp) = bank_shop(json!({})).await;
-    let (first, second) = (on_sale(&site, &lamp).await, on_sale(&site, &lamp).await);
+    let first = on_sale(&site, &lamp).await;
+    let second = on_sale(&site, &lamp).await;
     let order = async |sale: &Value| {
         let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }], "address": { "recipient": "Ann", "line1": "Road 1" } });
         site.post("/v1/orders")
@@ -195,7 +199,8 @@ async fn the_page_of_a_blocked_buyer_cancels_their_unpaid_orders() {
             .await
             .is(201)
     };
-    let (unpaid, paid_since) = (order(&first).await, order(&second).await);
+    let unpaid = order(&first).await;
+    let paid_since = order(&second).await;
     let user = format!("/users/{}", unpaid["customer_id"].as_str().unwrap());
     edit(&site, &format!("/v1/admin{user}"), json!({ "blocked": true })).await;
     let mut admin = staff(&site, Role::Admin);

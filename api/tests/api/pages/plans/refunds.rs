@@ -17,15 +17,17 @@ async fn a_size_is_exchanged_if_it_is_free_and_has_the_same_price() {
     let site = shop().await;
     let mut operator = staff(&site, Role::Operator);
     let shoe = product(&site, "Shoe", 0, json!({})).await;
-    let (small, large) = (size(&site, &shoe, "41").await, size(&site, &shoe, "42").await);
-    let (gone, dear) = (size(&site, &shoe, "43").await, size(&site, &shoe, "44").await);
+    let small = size(&site, &shoe, "41").await;
+    let large = size(&site, &shoe, "42").await;
+    let gone = size(&site, &shoe, "43").await;
+    let dear = size(&site, &shoe, "44").await;
     change(&site, "products", &dear, json!({ "price": eur(2000) })).await;
     let sale = sale_in_sizes(&site, &shoe, &[&small, &large, &gone, &dear]).await;
     let line = |at: usize| json!({ "id": sale["variants"][at]["sale_id"] });
     let order = paid(&site, 1, &[(&line(0), 2)]).await;
     paid(&site, 2, &[(&line(2), 2)]).await;
-    let (page, action) =
-        (path(&order, "/console/orders", ""), path(&order, "/console/orders", "/exchanges"));
+    let page = path(&order, "/console/orders", "");
+    let action = path(&order, "/console/orders", "/exchanges");
     operator.open(&page).await;
     operator.open(&format!("{action}{}", operator.after(&action))).await;
     operator.lacks(&format!("<option value=\"{}\"", text(&small, "id")));
@@ -146,7 +148,8 @@ async fn the_fee_goes_back_with_the_last_parcel_and_a_free_unit_keeps_the_order(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_buyer_returns_some_units_and_staff_see_which() {
     let site = shop().await;
-    let (mut buyer, mut support) = (Browser::of_customer(&site, 1), staff(&site, Role::Support));
+    let mut buyer = Browser::of_customer(&site, 1);
+    let mut support = staff(&site, Role::Support);
     let lamps = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let cups = sale_of(&site, &product(&site, "Cup", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&lamps, 3), (&cups, 1)]).await;

@@ -209,8 +209,10 @@ async fn every_path_has_exactly_one_binding_button() {
         ByArrangement, Free, OtherShop, Sandbox, Stripe, Toss, TransferAlone, TransferBesideCard,
     };
 
-    let (stripe, toss) = (Provider::stripe().await, Provider::toss().await);
-    let (woo, secret) = (WooCommerce::start().unwrap(), tempfile::NamedTempFile::new().unwrap());
+    let stripe = Provider::stripe().await;
+    let toss = Provider::toss().await;
+    let woo = WooCommerce::start().unwrap();
+    let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, LOGIN).unwrap();
     woo.books().add("H-1", 10);
     woo.books().tax_basis_points = 1900;

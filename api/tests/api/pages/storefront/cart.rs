@@ -122,9 +122,10 @@ async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cart_orders_only_what_its_page_shows_and_is_refilled_after_a_cancellation() {
     let site = nordkick().await;
-    let (shoe, lamp) = (runner(&site, 3, json!({})).await, runner(&site, 3, json!({})).await);
-    let (mut browser, mut other_tab) =
-        (Browser::of_customer(&site, 7), Browser::of_customer(&site, 7));
+    let shoe = runner(&site, 3, json!({})).await;
+    let lamp = runner(&site, 3, json!({})).await;
+    let mut browser = Browser::of_customer(&site, 7);
+    let mut other_tab = Browser::of_customer(&site, 7);
     for (tab, product) in [(&mut browser, &shoe), (&mut other_tab, &lamp)] {
         tab.open(&format!("/products/{}", id(product))).await;
         tab.submit("/wishlist", &[]).await;
@@ -158,7 +159,8 @@ async fn the_cart_orders_only_what_its_page_shows_and_is_refilled_after_a_cancel
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn adding_to_the_cart_before_login_counts_once_and_reports_a_price_change() {
     let site = nordkick().await;
-    let (shoe, mut browser) = (runner(&site, 3, json!({})).await, Browser::new(&site));
+    let shoe = runner(&site, 3, json!({})).await;
+    let mut browser = Browser::new(&site);
     browser.sign_up("kim@example.com").await;
     browser.cookies.clear();
     browser.open(&format!("/products/{}", id(&shoe))).await;
@@ -169,7 +171,8 @@ async fn adding_to_the_cart_before_login_counts_once_and_reports_a_price_change(
         json!({ "price": eur(11_000) }),
     )
     .await;
-    let (cookies, page) = (browser.cookies.clone(), browser.page.clone());
+    let cookies = browser.cookies.clone();
+    let page = browser.page.clone();
     for _ in 0..2 {
         (browser.cookies, browser.page) = (cookies.clone(), page.clone());
         browser.submit("/login", &[("email", "kim@example.com"), ("password", PASSWORD)]).await;

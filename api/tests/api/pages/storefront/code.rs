@@ -61,8 +61,8 @@ async fn a_code_makes_the_account_and_one_order_and_the_address_names_the_buyer(
     }
 
     // The response to the first click is lost, with its cookies.
-    let (form, cookies) =
-        (ann.form("/login/code-session", &[("code", &code)]), ann.cookies.clone());
+    let form = ann.form("/login/code-session", &[("code", &code)]);
+    let cookies = ann.cookies.clone();
     let mut orders = Vec::new();
     for _ in 0..2 {
         (ann.path, ann.cookies) = ("/login/code-session".to_owned(), cookies.clone());
@@ -112,7 +112,8 @@ async fn a_click_enters_the_draw_and_the_winner_is_told_how_to_transfer() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_owner_without_a_password_changes_the_address_and_sets_one_with_codes() {
     let site = shop().await;
-    let (mut ann, new) = (Browser::new(&site), "lee@example.com");
+    let mut ann = Browser::new(&site);
+    let new = "lee@example.com";
     ann.open("/login").await;
     let first = ann.sign_in().await;
     advance(&site, 61).await;

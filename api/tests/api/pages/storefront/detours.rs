@@ -82,7 +82,8 @@ async fn a_cached_page_contains_no_order_id_and_scripts_can_read_the_order_cooki
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_login_finds_the_unfinished_order_and_a_logout_forgets_it() {
     let site = shop().await;
-    let (mut phone, mut laptop) = (Browser::new(&site), Browser::new(&site));
+    let mut phone = Browser::new(&site);
+    let mut laptop = Browser::new(&site);
     phone.sign_up(EMAIL).await;
     let order = phone.press_buy(&path(&site.sale(1, 1).await, "/sales", "")).await;
     laptop.log_in(EMAIL).await;
@@ -240,8 +241,8 @@ async fn switching_the_language_keeps_the_chosen_variant_and_access_code() {
         "variants": sizes.iter().map(units).collect::<Vec<_>>(), "access": "code",
     });
     let sale = staff(&site, "/sales", sale).await;
-    let (page, chosen) =
-        (path(&sale, "/sales", ""), sale["variants"][1]["sale_id"].as_str().unwrap());
+    let page = path(&sale, "/sales", "");
+    let chosen = sale["variants"][1]["sale_id"].as_str().unwrap();
     let code = "7K3M-Q9XD-2HRT-B8WA";
     let is_kept = |ann: &Browser<'_>| {
         ann.shows(&format!("name=\"access_code\" value=\"{code}\""));

@@ -108,7 +108,8 @@ async fn an_entrant_changes_size_leaves_and_comes_back_with_the_same_leaf() {
     });
     let sale = staff(&site, "/sales", sale).await;
     let [small, large] = [0, 2].map(|at| sale["variants"][at]["sale_id"].as_str().unwrap());
-    let (page, mut ann) = (path(&sale, "/sales", ""), Browser::of_customer(&site, 1));
+    let page = path(&sale, "/sales", "");
+    let mut ann = Browser::of_customer(&site, 1);
     let first = ann.enter(&page, &[("target", small)]).await;
     ann.enter(&page, &[("target", large)]).await;
     ann.shows("You are already in line.");
@@ -139,7 +140,8 @@ async fn entries_open_in_time_and_a_late_beacon_keeps_everybody_waiting() {
     let from = site.instant(HOUR_MS / 2);
     let opening = json!({ "mode": "draw", "randomness": "beacon", "entries_open_at": from });
     let sale = draw_of(&site, 5, json!({ "opening": opening, "disclosure": "hidden" })).await;
-    let (page, mut ann) = (path(&sale, "/sales", ""), Browser::of_customer(&site, 1));
+    let page = path(&sale, "/sales", "");
+    let mut ann = Browser::of_customer(&site, 1);
     ann.open(&page).await;
     ann.shows("disabled>Enter the draw");
     advance(&site, 1_800).await;
@@ -164,7 +166,8 @@ async fn an_access_code_survives_a_refusal_and_is_in_no_shared_page() {
     let sale = site.sale_of(&site.product("Lamp", 2).await, more).await;
     let made = json!({ "count": 1, "uses": 1 });
     let made = staff(&site, &format!("/sales/{}/access-codes", id(&sale)), made).await;
-    let (page, code) = (path(&sale, "/sales", ""), made["codes"][0].as_str().unwrap());
+    let page = path(&sale, "/sales", "");
+    let code = made["codes"][0].as_str().unwrap();
     let link = format!("{page}?code={code}");
     // The cached page is there before the link is followed, and after.
     for (address, has_code) in [(&page, false), (&link, true), (&page, false)] {

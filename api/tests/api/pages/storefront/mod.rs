@@ -74,7 +74,8 @@ async fn runner(site: &Site, stock: u64, mut more: Value) -> Value {
 
 /// A product with one pair each of sizes 41 and 42, and two of 43, which costs 120 euros.
 async fn runner_in_sizes(site: &Site, more: Value) -> (Value, Vec<Value>) {
-    let (parent, mut sizes) = (runner(site, 0, more).await, Vec::new());
+    let parent = runner(site, 0, more).await;
+    let mut sizes = Vec::new();
     for (label, stock, price) in [("41", 1, 10_000), ("42", 1, 10_000), ("43", 2, 12_000)] {
         let variant = json!({
             "parent_id": parent["id"], "options": { "Size": label }, "stock": stock, "price": eur(price),

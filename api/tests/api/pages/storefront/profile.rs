@@ -36,7 +36,8 @@ async fn every_page_has_the_profile_and_links_the_legal_pages_that_are_set() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_product_has_a_gallery_a_preview_and_markdown_that_runs_nothing() {
     let site = nordkick().await;
-    let (front, sole) = (upload(&site, 1).await, upload(&site, 2).await);
+    let front = upload(&site, 1).await;
+    let sole = upload(&site, 2).await;
     let description = "**Light** \"mesh\"\nshoe\n\n<script>one()</script>\n\n<b onclick=two()> \
         [a](javascript:three()) [b](<JAVA&#9;SCRIPT:four()>) ![c](data:text/html,five) <vbscript:x> \
         [guide](https://example.com/?a=\"b\") <ann@example.com>\n\n|EU|\n|-:|\n|42|";

@@ -37,8 +37,8 @@ async fn remind_me_logs_the_buyer_in_and_keeps_their_size() {
         "opens_at": site.instant(240 * HOUR_MS),
     });
     let sale = staff(&site, "/sales", sale).await;
-    let (page, chosen) =
-        (path(&sale, "/sales", ""), sale["variants"][1]["sale_id"].as_str().unwrap());
+    let page = path(&sale, "/sales", "");
+    let chosen = sale["variants"][1]["sale_id"].as_str().unwrap();
     signed_up(&site, "ann@example.com").await;
     let mut ann = Browser::new(&site);
     ann.open(&page).await;

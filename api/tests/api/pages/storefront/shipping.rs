@@ -31,7 +31,8 @@ async fn a_fee_never_refuses_an_order_but_a_new_price_does() {
 
     // The fee is not the one that the form leads the node to expect. Sent twice, it is one order.
     browser.open(&path(&voucher, "/products", "")).await;
-    let (form, mut orders) = (browser.form("/orders", &[("no_shipping", "")]), Vec::new());
+    let form = browser.form("/orders", &[("no_shipping", "")]);
+    let mut orders = Vec::new();
     for _ in 0..2 {
         "/orders".clone_into(&mut browser.path);
         browser.request(Some(form.clone())).await;

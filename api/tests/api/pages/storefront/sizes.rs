@@ -90,7 +90,8 @@ async fn general_stock_has_sizes_too_unless_it_is_only_for_sales() {
 async fn the_page_before_the_opening_says_what_is_missing_and_keeps_the_size() {
     let site = nordkick().await;
     let (sale, sizes) = drop_of(&site, "Drop", "2099-07-03T08:00:00Z").await;
-    let (page, mut browser) = (path(&sale, "/sales", ""), Browser::new(&site));
+    let page = path(&sale, "/sales", "");
+    let mut browser = Browser::new(&site);
     signed_up(&site, "ann@example.com").await;
     browser.open(&page).await;
     for text in

@@ -34,7 +34,8 @@ async fn the_page_of_a_size_that_was_changed_leads_to_the_entry_that_counts() {
     let mut ann = Browser::of_customer(&site, 1);
     ann.open(&page).await;
     ann.submit("/places", &[("target", &sizes[0])]).await;
-    let (first, change) = (ann.path.clone(), format!("{}/change", ann.path));
+    let first = ann.path.clone();
+    let change = format!("{}/change", ann.path);
     let forms = [2, 1, 0].map(|at| ann.form(&change, &[("target", &sizes[at])]));
     for (form, size) in forms.iter().zip(["43", "42", "41"]) {
         ann.send(&change, form).await;
@@ -55,7 +56,8 @@ async fn the_waiting_room_contacts_the_leader_only_if_the_node_is_behind_the_buy
     let mut ann = Browser::of_customer(&site, 1);
     ann.open(&page).await;
     ann.submit("/places", &[("target", &sizes[0])]).await;
-    let (room, seen) = (ann.path.clone(), "__Host-fc_sn");
+    let room = ann.path.clone();
+    let seen = "__Host-fc_sn";
     let asks = async |ann: &mut Browser<'_>, page: &str| {
         let before = std::time::Instant::now();
         ann.open(page).await;

@@ -77,8 +77,8 @@ async fn transactions_revenue_and_the_providers_add_up_to_the_same_money() {
         }
         at_providers += PRICE - made(&shop, &buyer).iter().sum::<i64>();
     }
-    let (rows, revenue) =
-        (table(&shop.site, "transactions").await, shop.staff_get("/v1/admin/revenue").await);
+    let rows = table(&shop.site, "transactions").await;
+    let revenue = shop.staff_get("/v1/admin/revenue").await;
     let sum = |pattern: Value| -> i64 {
         let rows = rows.as_array().unwrap().iter().filter(|row| contains(row, &pattern));
         rows.map(|row| row["amount"].as_str().unwrap().parse::<i64>().unwrap()).sum()

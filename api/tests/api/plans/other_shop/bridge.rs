@@ -16,8 +16,8 @@ struct Bridge {
 
 /// Handles and records a request to the mock bridge, and returns the bridge's order as JSON.
 async fn answer(State(bridge): State<Arc<Mutex<Bridge>>>, body: String) -> String {
-    let (request, mut bridge) =
-        (serde_json::from_str::<Value>(&body).unwrap(), bridge.lock().unwrap());
+    let request = serde_json::from_str::<Value>(&body).unwrap();
+    let mut bridge = bridge.lock().unwrap();
     if request["action"] == "open" {
         bridge.order =
             json!({ "state": "open", "url": "https://shop.example/1", "total": request["total"] });
@@ -34,8 +34,8 @@ async fn answer(State(bridge): State<Arc<Mutex<Bridge>>>, body: String) -> Strin
 
 /// Starts a mock bridge and a shop connected to it. Returns the shop and the bridge's state.
 async fn start() -> (Pair, Arc<Mutex<Bridge>>) {
-    let (bridge, listener) =
-        (Arc::default(), tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let bridge = Arc::default();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let router = Router::new().route("/", post(answer)).with_state(Arc::clone(&bridge));
     tokio::spawn(async { axum::serve(listener, router).await });
@@ -70,7 +70,8 @@ async fn a_partly_paid_order_stays_unpaid_until_the_full_total_arrives() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn units_stay_held_for_a_transfer_and_the_bridge_may_omit_the_total() {
     let (pair, bridge) = start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
     let sale = shop.site.sale_of(&pair.lamp, json!({ "units": 5 })).await;
     let test = shop.act(SALES, &sale, "/checkout-tests", json!({ "order": true })).await.is(200);

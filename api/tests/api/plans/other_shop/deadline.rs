@@ -32,7 +32,8 @@ async fn a_buyer_who_approves_at_the_bank_just_after_the_deadline_keeps_the_unit
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_that_outlasts_the_grace_period_is_flagged_and_no_mail_denies_it() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, id) = at_the_bank(&pair, &ann).await;
     shop.forget_mails().await;
     advance(&shop.site, GRACE).await;
@@ -71,7 +72,8 @@ async fn a_cancellation_does_not_wait_for_the_bank_and_staff_can_close_its_revie
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_authorised_card_keeps_its_unit_for_seven_days_and_is_no_transfer() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
     let [(captured, first), (forgotten, second)] =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
@@ -183,7 +185,8 @@ async fn a_buyer_whose_new_address_interrupts_their_payment_is_warned_before_the
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_payment_in_a_sale_that_was_called_off_is_promised_only_a_refund() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let sale = shop.site.sale_of(&pair.lamp, json!({ "units": 1 })).await;
     let order = ann.order(&[line_of(&sale, 1)]).await;
     let id = pair.form_of(&ann, &order).await;

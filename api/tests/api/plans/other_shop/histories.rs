@@ -21,7 +21,8 @@ const STATUSES: [&str; 9] = [
 
 /// Performs one random action in either shop. A reinstated order is appended to `orders`.
 async fn step(pair: &Pair, random: &mut StdRng, orders: &mut Vec<Value>) {
-    let (order, shop) = (orders.choose(random).unwrap().clone(), &pair.shop);
+    let order = orders.choose(random).unwrap().clone();
+    let shop = &pair.shop;
     let count = pair.woo.books().orders.len();
     let id = random.random_range(1..=count);
     match random.random_range(0..20) {
@@ -89,8 +90,9 @@ async fn check_shops_agree(pair: &Pair, orders: &[Value]) -> Result<(), String> 
 /// Runs 150 random steps against a faulty stand-in, ends the faults, and waits until both shops
 /// agree.
 async fn run(seed: u64) {
-    let (pair, mut random, mut orders) =
-        (Pair::start().await, StdRng::seed_from_u64(seed), Vec::new());
+    let pair = Pair::start().await;
+    let mut random = StdRng::seed_from_u64(seed);
+    let mut orders = Vec::new();
     let ann = pair.shop.person("ann").await;
     for _ in 0..6 {
         orders.push(pair.at_the_form(&ann).await.0);

@@ -19,7 +19,8 @@ async fn a_status_of_a_plugin_counts_as_paid_if_it_has_a_payment_date() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_canceled_order_that_is_restored_in_the_other_shop_is_put_on_hold() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (mut order, id) = pair.paid(&ann).await;
     pair.woo.books().set(id, "cancelled");
     pair.reads(&order, json!({ "review": "closed_elsewhere" })).await;
@@ -54,7 +55,8 @@ async fn a_canceled_order_that_is_restored_in_the_other_shop_is_put_on_hold() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_for_an_edited_order_holds_the_unit_until_staff_decide() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let all =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     let in_review = json!({ "order_status": "payment_pending", "review": "total_differs" });
@@ -109,7 +111,8 @@ async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_closed_review_reopens_until_the_refunded_order_is_canceled() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, id) = pair.paid(&ann).await;
     pair.woo.books().set(id, "refunded");
     pair.reads(&order, json!({ "review": "closed_elsewhere" })).await;
@@ -128,7 +131,8 @@ async fn a_closed_review_reopens_until_the_refunded_order_is_canceled() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cash_on_delivery_at_the_deadline_counts_as_paid_and_is_reviewed_if_reverted() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
     pair.woo.books().before_update = Some((id, Gateway::CashOnDelivery));
     advance(&shop.site, HOLD).await;
@@ -145,7 +149,8 @@ async fn cash_on_delivery_at_the_deadline_counts_as_paid_and_is_reviewed_if_reve
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_period() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let [(revived, first), (ended, second)] =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     for (order, id) in [(&revived, first), (&ended, second)] {
@@ -175,7 +180,8 @@ async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_per
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_order_that_was_shipped_anyway_is_neither_shipped_nor_sold_again() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let all = [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     advance(&shop.site, HOLD).await;
     for (order, _) in &all {

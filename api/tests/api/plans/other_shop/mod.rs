@@ -38,7 +38,8 @@ impl Pair {
     /// Starts a shop at feature level `level` and a WooCommerce stand-in. The shop is connected
     /// to the URL `bridge` if there is one, and otherwise to the stand-in.
     async fn start_at(level: Level, bridge: Option<&str>) -> Self {
-        let (woo, file) = (WooCommerce::start().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        let woo = WooCommerce::start().unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
         let secret =
             if bridge.is_some() { format!("whsec_{}", "A".repeat(32)) } else { LOGIN.to_owned() };
         std::fs::write(&file, format!("{secret}\n")).unwrap();
@@ -151,7 +152,8 @@ impl Pair {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_other_shop_handles_payment_shipping_and_refunds() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let order = ann.order(&[line_of(&pair.lamp, 1)]).await;
     has(&order, &json!({ "external": true, "total": euros(13_480) }));
     assert!(pair.woo.books().orders.is_empty(), "the link is made at the click");
@@ -201,7 +203,8 @@ async fn the_other_shop_handles_payment_shipping_and_refunds() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_is_flagged() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (before, id) = pair.at_the_form(&ann).await;
     pair.woo.books().before_update = Some((id, Gateway::Card("processing")));
     has(
@@ -247,7 +250,8 @@ async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_i
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_address_change_closes_the_old_payment_link_before_a_new_one_is_created() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, first) = pair.at_the_form(&ann).await;
     let mut moved = address();
     moved["line1"] = "Sejong 2".into();
@@ -269,7 +273,8 @@ async fn an_address_change_closes_the_old_payment_link_before_a_new_one_is_creat
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_at_a_link_with_the_old_address_sells_the_order_and_opens_a_review() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let [(raced, first), (renewed, _)] =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     let mut moved = address();
@@ -294,7 +299,8 @@ async fn a_payment_at_a_link_with_the_old_address_sells_the_order_and_opens_a_re
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn if_the_other_shop_is_down_the_order_expires_15_minutes_late_and_its_link_closes_later() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
     pair.woo.books().faults = vec![Fault::Page(404), Fault::Page(503)];
     advance(&shop.site, HOLD).await;
@@ -312,11 +318,10 @@ async fn if_the_other_shop_is_down_the_order_expires_15_minutes_late_and_its_lin
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
-    let (hat, order) = (
-        shop.lamp(json!({ "sku": "H-1", "price": euros(900) })).await,
-        ann.order(&[line_of(&pair.lamp, 1)]).await,
-    );
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
+    let hat = shop.lamp(json!({ "sku": "H-1", "price": euros(900) })).await;
+    let order = ann.order(&[line_of(&pair.lamp, 1)]).await;
     let unknown = ann.order(&[line_of(&hat, 1)]).await;
     pair.woo.books().tax_basis_points = 2000;
     advance(&shop.site, HOLD - 100).await;
@@ -351,7 +356,8 @@ async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn external_cancellations_show_in_the_draw_outcome_and_a_call_off_lists_paid_orders() {
     let pair = Pair::start().await;
-    let (shop, mut people) = (&pair.shop, Vec::new());
+    let shop = &pair.shop;
+    let mut people = Vec::new();
     let sale = shop.draw(&pair.lamp, 3).await;
     for name in ["ann", "bo", "cy"] {
         let person = shop.person(name).await;
@@ -422,7 +428,8 @@ async fn the_checkout_setting_needs_level_4_and_a_valid_value() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn level_4_keeps_its_rules_but_recognizes_a_plugins_custom_status() {
     let pair = Pair::start_at(Level::FOURTH, None).await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     shop.set(json!({ "external_transfer_seconds": DAY }))
         .await
         .is_problem(409, "feature_unavailable");

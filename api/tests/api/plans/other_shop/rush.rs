@@ -48,7 +48,8 @@ async fn a_link_costs_one_request_and_a_payment_is_taken_from_the_list() {
 async fn a_buyer_who_waits_for_a_busy_shop_keeps_the_unit_and_gets_the_wait_back() {
     let all = [429, 503].map(async |status| {
         let pair = Pair::start().await;
-        let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+        let shop = &pair.shop;
+        let ann = pair.shop.person("ann").await;
         let order = ann.order(&[line_of(&pair.lamp, 1)]).await;
         pair.woo.books().faults = vec![Fault::Page(status)];
         pair.click(&ann, &order).await.is_problem(503, "provider_unavailable");
@@ -84,10 +85,8 @@ async fn an_address_that_the_other_shop_cannot_take_holds_up_no_other_buyer() {
         ("Fatal 1", "10969", "There has been a critical error on this website."),
     ];
     for (number, (line1, postcode, says)) in cases.into_iter().enumerate() {
-        let (ann, bo) = (
-            pair.shop.person(&format!("ann{number}")).await,
-            pair.shop.person(&format!("bo{number}")).await,
-        );
+        let ann = pair.shop.person(&format!("ann{number}")).await;
+        let bo = pair.shop.person(&format!("bo{number}")).await;
         let refused = order_to(&pair, &ann, line1, postcode).await;
         pair.click(&ann, &refused).await.is_problem(503, "provider_unavailable");
         pair.alarm("payment_provider", says).await;

@@ -167,7 +167,8 @@ async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tax_rounding_state_names_and_non_ascii_email_addresses_do_not_prevent_payment() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("änn").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("änn").await;
     let fee = json!([{ "countries": ["KR", "US"], "fee": euros(399) }]);
     shop.set_profile(json!({ "shipping": fee, "tax_basis_points": 2000 })).await;
     let hat = shop.lamp(json!({ "sku": "H-1", "price": euros(2_499) })).await;

@@ -10,7 +10,8 @@ fn awaited() -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_gets_no_second_link_and_ends_at_the_deadline_by_default() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
     pair.woo.books().finish(id, Gateway::Transfer);
     pair.reads(&order, awaited()).await;
@@ -32,7 +33,8 @@ async fn a_transfer_gets_no_second_link_and_ends_at_the_deadline_by_default() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn choosing_a_transfer_extends_the_hold_once_even_at_the_last_moment() {
     let pair = Pair::start().await;
-    let (shop, ann) = (&pair.shop, pair.shop.person("ann").await);
+    let shop = &pair.shop;
+    let ann = pair.shop.person("ann").await;
     is_invalid(
         &shop.set(json!({ "external_transfer_seconds": 15 * DAY })).await,
         "/external_transfer_seconds",

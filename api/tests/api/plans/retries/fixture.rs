@@ -109,7 +109,8 @@ impl Fixture {
     /// Returns an object whose id can follow the path segment `folder` (such as `orders`) in a
     /// request for `operation`. Creates the object if necessary.
     pub(super) async fn object(&self, folder: &str, operation: &str) -> Value {
-        let (shop, site) = (&self.shop, &self.shop.site);
+        let shop = &self.shop;
+        let site = &self.shop.site;
         match (folder, operation) {
             (_, "join_product_waitlist") => {
                 site.product_of("Vase", 0, &json!({ "waitlist": true, "no_shipping": false })).await
@@ -159,7 +160,8 @@ impl Fixture {
     /// Builds the request body for `operation` from its OpenAPI example `body`, by filling in this
     /// shop's ids and codes. `target` is the request's path.
     pub(super) async fn body(&self, operation: &str, target: &str, mut body: Value) -> Vec<u8> {
-        let (shop, site) = (&self.shop, &self.shop.site);
+        let shop = &self.shop;
+        let site = &self.shop.site;
         // The examples name other hosts, which no test may call.
         let local = json!(self.receiver.url().split("/events").next());
         for (name, value) in [

@@ -58,8 +58,10 @@ fn effects(site: &Site) -> (u64, Option<u64>) {
 /// Sends an operation's request twice with one idempotency key. Returns a description of the
 /// failure, or `None` if the retry was replayed without a second effect.
 async fn send_twice(method: &'static str, template: &str, operation: &Value) -> Option<String> {
-    let (fixture, name) = (Fixture::new().await, operation["operationId"].as_str().unwrap());
-    let (site, parameters) = (&fixture.shop.site, operation["parameters"].as_array().unwrap());
+    let fixture = Fixture::new().await;
+    let name = operation["operationId"].as_str().unwrap();
+    let site = &fixture.shop.site;
+    let parameters = operation["parameters"].as_array().unwrap();
     let mut target = template.to_owned();
     for parameter in parameters.iter().filter(|it| it["in"] == "path") {
         let slot = format!("/{{{}}}", parameter["name"].as_str().unwrap());
@@ -90,7 +92,8 @@ async fn send_twice(method: &'static str, template: &str, operation: &Value) -> 
         let delivered = fixture.receiver.got(usize::from(name == "replay_webhook")).await.len();
         (reply, (effects(site), site.mails().len(), delivered))
     };
-    let ((first, once), (second, twice)) = (send().await, send().await);
+    let (first, once) = send().await;
+    let (second, twice) = send().await;
     let is_right = if name == "erase_me" {
         // The account is gone, so its token no longer works.
         (first.status, second.status) == (204, 403) && once == twice
@@ -157,7 +160,8 @@ async fn every_change_that_is_sent_twice_with_one_key_has_one_effect() {
 #[tokio::test]
 async fn an_optional_idempotency_key_does_not_break_previously_valid_requests() {
     let shop = Shop::start().await;
-    let (lamp, admin) = (shop.lamp(json!({})).await, shop.site.admin());
+    let lamp = shop.lamp(json!({})).await;
+    let admin = shop.site.admin();
     let rename = async |version: &str| {
         let ask =
             shop.site.ask("PATCH", &path(&lamp, PRODUCTS, "")).token(&admin).key("with spaces");

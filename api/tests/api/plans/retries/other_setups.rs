@@ -20,7 +20,8 @@ async fn replayed(site: &Site, method: &'static str, path: &str, body: Value) ->
         let reply = site.ask(method, path).token(&token).key("twice").json(&body).send().await;
         (reply, site.node.read(|rows| rows.get::<AuditHead>(()).map(|it| it.seq)).unwrap())
     };
-    let ((first, audited), (second, audited_again)) = (send().await, send().await);
+    let (first, audited) = send().await;
+    let (second, audited_again) = send().await;
     let [shown, shown_again] =
         [&first, &second].map(|it| serde_json::from_slice::<Value>(&it.body).unwrap_or_default());
     assert!(first.status < 300, "{method} {path}: {shown}");
@@ -57,7 +58,8 @@ async fn activating_and_retiring_a_master_key_version_are_replayed() {
 
 #[tokio::test]
 async fn setting_and_removing_a_connection_are_replayed() {
-    let (site, relay) = (Site::start().await, Relay::start().await);
+    let site = Site::start().await;
+    let relay = Relay::start().await;
     replayed(&site, "PATCH", "/v1/cluster/connections/smtp", relay_at(&relay)).await;
     replayed(&site, "DELETE", "/v1/cluster/connections/smtp", json!({})).await;
 }

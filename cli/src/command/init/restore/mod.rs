@@ -130,7 +130,8 @@ pub(super) async fn run(
     let paths = InstallPaths::new(dir)?;
     let master = credentials::require_master(request.args.key_file.as_ref())?;
     let master = own_key_if_later(&paths, &master).unwrap_or(master);
-    let (key_file, args) = (KeyFile::of(credentials::derive(&master)?), &request.args);
+    let key_file = KeyFile::of(credentials::derive(&master)?);
+    let args = &request.args;
     let input = if bucket::is_url(&request.from) {
         Input::Bucket(BucketSource::new(&request.from, &args.bucket, &args.archive, key_file)?)
     } else {
@@ -152,7 +153,8 @@ pub(super) async fn run(
         "setup_url": null, "warnings": report.as_ref().map_or(&[][..], |it| &it.warnings),
     });
     if let Some(report) = &report {
-        let (revision, time) = (report.reached.index(), rfc3339::format(report.reached.now));
+        let revision = report.reached.index();
+        let time = rfc3339::format(report.reached.now);
         (result["revision"], result["log_time"]) = (json!(revision), json!(time));
         say(&format!(
             "Restored the shop to revision {revision}, {time}. This host's node is {name}."
@@ -181,7 +183,8 @@ pub(super) async fn run(
 /// next `keys add` would give their numbers to other keys.
 fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey> {
     let own = credentials::load(&paths.key_file()).ok()?;
-    let (own_text, given_text) = (own.to_file_text(), given.to_file_text());
+    let own_text = own.to_file_text();
+    let given_text = given.to_file_text();
     let mut versions = given_text.lines().filter(|line| !line.starts_with('#'));
     versions.all(|version| own_text.lines().any(|line| line == version)).then_some(own)
 }
@@ -210,7 +213,8 @@ impl Restore<'_> {
         let Input::File(source) = &self.input else {
             return format!("{} {:?} {connections:?}\n", from.display(), args.archive.target());
         };
-        let (head, target) = (&source.head, source.archive.as_ref().map(|_| source.target));
+        let head = &source.head;
+        let target = source.archive.as_ref().map(|_| source.target);
         format!(
             "{} {} {} {target:?} {connections:?}\n",
             head.cluster_uuid, head.revision, head.hash
@@ -229,7 +233,8 @@ impl Restore<'_> {
         if !self.is_repeated() {
             return Err(existing_data_error(&config).into());
         }
-        let (paths, answers) = (self.paths, self.answers);
+        let paths = self.paths;
+        let answers = self.answers;
         if let Input::File(source) = &self.input {
             source.require_key()?;
         }
@@ -271,7 +276,8 @@ impl Restore<'_> {
                 (&downloaded, restored)
             }
         };
-        let (attachment, name) = (source.attachment()?, staging::node_name(node_id));
+        let attachment = source.attachment()?;
+        let name = staging::node_name(node_id);
 
         let old = OldShop::read(&data, attachment.as_deref())?;
         let (settings, browsers) =
@@ -321,7 +327,8 @@ impl Restore<'_> {
 
 /// Returns the error for a restore onto a host that already has data.
 fn existing_data_error(config: &Config) -> ExitError {
-    let (name, dir) = (config.settings.node_name(), config.settings.data_dir());
+    let name = config.settings.node_name();
+    let dir = config.settings.data_dir();
     let message = format!(
         "this host already has the data of node {name}, and nothing was changed. To replace it, stop \
          the node, and move {} out of {}: `firstcome manual runbook/wrong-data`",

@@ -166,7 +166,8 @@ impl OldShop {
         // A firewall may hide the peer port from this host, but the port for challenges is public.
         let http = self.host.as_ref().and_then(|it| it.ports?.http).unwrap_or(80);
         let as_name = ips.iter().map(async |ip| {
-            let (address, account) = (SocketAddr::new(*ip, http), self.acme.account.as_ref()?);
+            let address = SocketAddr::new(*ip, http);
+            let account = self.acme.account.as_ref()?;
             answers_challenges(&name, address, &account.thumbprint)
                 .await
                 .then(|| format!("{name} at {ip}"))

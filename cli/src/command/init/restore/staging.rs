@@ -28,7 +28,8 @@ impl Staging {
     pub(super) fn new(parent: &Path) -> anyhow::Result<Self> {
         let created =
             parent.ancestors().take_while(|it| !it.exists()).map(Path::to_owned).collect();
-        let (dir, failed) = (parent.join(DIR), || format!("cannot write to {}", parent.display()));
+        let dir = parent.join(DIR);
+        let failed = || format!("cannot write to {}", parent.display());
         let lock =
             fs::create_dir_all(parent).and_then(|()| File::open(parent)).with_context(failed)?;
         if lock.try_lock().is_err() {

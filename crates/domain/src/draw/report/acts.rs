@@ -47,7 +47,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         if draw.entries == 0 {
             continue;
         }
-        let (before, mut found) = (draft.get::<DrawActs>(id), Found::new());
+        let before = draft.get::<DrawActs>(id);
+        let mut found = Found::new();
         let mut row = before.as_deref().cloned().unwrap_or(DrawActs::new(id));
         let is_waited_for = pool.waiting > 0 || base.get::<RemovedAhead>(id).is_some();
         if !is_shown(draft, id) {
@@ -132,7 +133,9 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
 /// counts only if units are still held and it is not called off. A decision that closes the sale is
 /// not also counted for a worse price, limit or time to pay.
 fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -> Vec<ActKind> {
-    let (base, after, pool) = (draft.base(), draft.after(), PoolId::Sale(old.id));
+    let base = draft.base();
+    let after = draft.after();
+    let pool = PoolId::Sale(old.id);
     let Some((new, (was, is))) =
         after.get::<Sale>(old.id).zip(Shown::of(base, pool).zip(Shown::of(&after, pool)))
     else {
@@ -195,7 +198,8 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
         ..new.extra.clone()
     };
     // Codes are checked on entering. A faster pace keeps nobody waiting.
-    let (was, admission) = (&old.extra.admission, &mut extra.admission);
+    let was = &old.extra.admission;
+    let admission = &mut extra.admission;
     admission.needs_code = was.needs_code;
     if admission.per_second.is_none_or(|new| was.per_second.is_some_and(|old| old < new)) {
         admission.per_second = was.per_second;
@@ -282,7 +286,8 @@ fn mask_harmless_product_fields(old: &Product, new: &Product) -> Product {
 /// Checks whether the settings changed from `base` to `after` in a way that may disadvantage the
 /// sale's entrants.
 fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) -> bool {
-    let (old, new) = (base.settings(), after.settings());
+    let old = base.settings();
+    let new = after.settings();
     let Settings {
         pay_within_ms,
         refund_limit,
@@ -391,14 +396,16 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 /// return from scrap after the freeze, or are added to a draw without stock once the order of its
 /// waiting entrants is known.
 fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
-    let (base, sale) = (draft.base(), draw.sale);
+    let base = draft.base();
+    let sale = draw.sale;
     // Staff know the order, and could still close the sale without a trace.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
     let is_empty = units.is_some_and(|it| it.at_freeze.saturating_add(it.added) == it.withdrawn);
     let is_untouched = draw.randomness.is_some() && draw.cursor == 0 && is_empty;
     for entry in draft.movements().iter().filter(|it| it.pool == PoolId::Sale(sale) && !it.by_node)
     {
-        let (it, order) = (entry.movement, entry.order.and_then(|id| base.get::<Order>(id)));
+        let it = entry.movement;
+        let order = entry.order.and_then(|id| base.get::<Order>(id));
         let (kind, count) = match (it.from, it.to, order) {
             (Bucket::Sold, Bucket::Available, Some(order)) if it.reason == Reason::Restock => {
                 let asked = |line: &Line| {
@@ -433,7 +440,8 @@ fn changed_entrants(draft: &mut Draft<'_>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =
             [old.status, new.status].contains(&UserStatus::Blocked) && old.role == new.role;
-        let (data_key, row) = (old.data_key.clone().or_else(|| new.data_key.clone()), new.row);
+        let data_key = old.data_key.clone().or_else(|| new.data_key.clone());
+        let row = new.row;
         !is_block && User { data_key, row, ..old.clone() } != *new
     };
     let users =

@@ -122,7 +122,8 @@ pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
             // Staff have undone the removal, but it still counts as an intervention.
             act_writes::record(draft, place.sale, ActKind::Order);
         }
-        let (quantity, fate) = (line.quantity, PlaceStatus::Holding);
+        let quantity = line.quantity;
+        let fate = PlaceStatus::Holding;
         store(draft, DrawPlace { quantity, fate, is_blocked_by_staff: false, ..place });
     }
 }
@@ -269,7 +270,8 @@ fn store(draft: &mut Draft<'_>, place: DrawPlace) {
     let Some(mut outcome) = DrawReport::of(draft, place.sale) else { return };
     let before = draft.get::<DrawPlace>((place.sale, place.place)).map(|it| it.fate);
     for (fate, count) in PlaceStatus::ALL.into_iter().zip(&mut outcome.fates) {
-        let (comes, goes) = (fate == place.fate, Some(fate) == before);
+        let comes = fate == place.fate;
+        let goes = Some(fate) == before;
         *count = count.saturating_add(comes.into()).saturating_sub(goes.into());
     }
     draft.put(place);

@@ -40,7 +40,8 @@ fn compare(draft: &mut Draft<'_>, id: SaleId, has_new_shipping: bool) {
     let outcome = DrawReport::of(draft, id).filter(|it| it.state == ReportState::Serving);
     let Some((mut outcome, sale)) = outcome.zip(draft.get::<Sale>(id)) else { return };
     let before = outcome.changes.last().map_or(outcome.terms, |change| change.terms);
-    let (at, terms) = (draft.now(), DrawTerms::of(draft, &sale));
+    let at = draft.now();
+    let terms = DrawTerms::of(draft, &sale);
     let ships = !draft.has(Feature::Acts)
         || draft.get::<Product>(sale.product).is_some_and(|it| !it.no_shipping);
     let compared = [
@@ -60,7 +61,8 @@ fn compare(draft: &mut Draft<'_>, id: SaleId, has_new_shipping: bool) {
 /// Returns whether an entry of the draw was waiting before this decision. The decision itself may
 /// already have served it on the new terms.
 fn had_entrants(view: &dyn RowSource, sale: SaleId) -> bool {
-    let (pool, draw) = (PoolId::Sale(sale), view.get::<Draw>(sale));
+    let pool = PoolId::Sale(sale);
+    let draw = view.get::<Draw>(sale);
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let first =
         |rank| view.scan::<WaitingByTicket>((pool, rank, WaitlistEntryId::new(0)), last, 1).pop();

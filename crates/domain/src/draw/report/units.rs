@@ -35,7 +35,8 @@ pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
     if !draft.has(Feature::DrawReports) {
         return;
     }
-    let (first, last) = ((sale.product, SaleId::new(0)), (sale.product, SaleId::new(u128::MAX)));
+    let first = (sale.product, SaleId::new(0));
+    let last = (sale.product, SaleId::new(u128::MAX));
     let stored = draft.base().scan::<DrawsPastEntrants>(first, last, LISTED_MAX);
     let written = draft.written::<DrawReport>().map(|(_, it)| it);
     let written = written.filter(|it| it.product == sale.product && it.units.past_entrants > 0);

@@ -33,9 +33,11 @@ impl Sold {
 
 impl Model {
     pub(super) fn transfer(&mut self, actor: Actor, ask: &TransferRecord) -> Verdict {
-        let (at, limit) = (self.find(ask.order)?, self.limit_of(actor));
+        let at = self.find(ask.order)?;
+        let limit = self.limit_of(actor);
         let order = &mut self.orders[at];
-        let (pays, amount) = (order.status == Status::PaymentPending, ask.amount.unwrap());
+        let pays = order.status == Status::PaymentPending;
+        let amount = ask.amount.unwrap();
         ensure(pays || (ask.late && order.total > 0), "order_not_payable")?;
         ensure(!(pays && order.lacks_address()), "address_required")?;
         ensure(amount == order.total || ask.accept_difference, "amount_differs")?;
@@ -108,7 +110,8 @@ impl Model {
     /// Refunds units that never left.
     pub(super) fn undo(&mut self, at: usize, units: &[u64]) {
         let order = &self.orders[at];
-        let (is_last, status) = (units == order.sold(), order.status);
+        let is_last = units == order.sold();
+        let status = order.status;
         self.give_back(at, units, order.worth(units), true);
         let order = &mut self.orders[at];
         match status {
@@ -127,7 +130,8 @@ impl Model {
     /// Adds units to the order's return, which begins if there is none.
     fn ask_back(&mut self, at: usize, units: &[u64]) {
         let order = &mut self.orders[at];
-        let (is_new, announced) = (order.status != Status::ReturnRequested, order.returning());
+        let is_new = order.status != Status::ReturnRequested;
+        let announced = order.returning();
         for ((line, units), announced) in order.lines.iter_mut().zip(units).zip(announced) {
             line.is_granted = *units > 0 || (line.is_granted && !is_new);
             let returns = if is_new { *units } else { announced.max(*units) };
@@ -143,7 +147,8 @@ impl Model {
     /// Models receiving a returned parcel with other contents than were announced. Histories name
     /// one line.
     pub(super) fn receive_less(&mut self, actor: Actor, at: usize, came: ReceivedLine) -> Verdict {
-        let (before, units) = (self.orders[at].clone(), self.orders[at].named(&[came.units])?);
+        let before = self.orders[at].clone();
+        let units = self.orders[at].named(&[came.units])?;
         ensure(
             units.iter().zip(before.returning()).all(|(some, all)| *some <= all),
             "invalid_field",

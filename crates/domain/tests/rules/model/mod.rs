@@ -205,7 +205,8 @@ impl Model {
 
     fn join(&mut self, actor: Actor, ask: &WaitlistJoin) -> Result<(), &'static str> {
         let Actor::User { id: customer, .. } = actor else { return Err("permission_denied") };
-        let (pool, quantity) = (ask.target, u64::from(ask.quantity));
+        let pool = ask.target;
+        let quantity = u64::from(ask.quantity);
         if quantity == 0 {
             return Err("invalid_field");
         }
@@ -335,7 +336,8 @@ impl Model {
     }
 
     fn offer(&mut self, ask: &SaleCreate) {
-        let (general, allotted) = (PoolId::Product(ask.product), PoolId::Sale(ask.id));
+        let general = PoolId::Product(ask.product);
+        let allotted = PoolId::Sale(ask.id);
         *self.supply.get_mut(&general).unwrap() -= ask.units;
         self.supply.insert(allotted, ask.units);
         let offer = Offer {
@@ -546,7 +548,8 @@ impl Model {
     }
 
     fn allot(&mut self, ask: &SaleAllot) -> Result<(), &'static str> {
-        let (general, allotted) = (P, PoolId::Sale(ask.id));
+        let general = P;
+        let allotted = PoolId::Sale(ask.id);
         self.live_offer(ask.id)?;
         let (from, to) = match ask.allotment {
             Allotment::UpFromNew => (None, allotted),

@@ -301,7 +301,8 @@ impl Model {
     }
 
     pub(super) fn run_timer(&mut self, at: usize) {
-        let (now, order) = (self.now, &self.orders[at]);
+        let now = self.now;
+        let order = &self.orders[at];
         if now < order.due {
             return;
         }
@@ -409,7 +410,8 @@ impl Model {
     /// scraps them.
     pub(super) fn take_back(&mut self, at: usize, restock: bool) {
         let order = &self.orders[at];
-        let (units, amount) = (order.returning(), order.return_amount());
+        let units = order.returning();
+        let amount = order.return_amount();
         let goes_on = order.before_return.filter(|_| units != order.returnable());
         let status = if units == order.sold() { Status::Returned } else { Status::Confirmed };
         self.give_back(at, &units, amount, restock);
@@ -449,7 +451,8 @@ impl Model {
     fn refund(&mut self, actor: Actor, ask: &OrderRefund) -> Verdict {
         let at = self.find(ask.id)?;
         let order = &self.orders[at];
-        let (status, all) = (order.status, order.sold());
+        let status = order.status;
+        let all = order.sold();
         let is_whole = ask.amount.is_none() && ask.lines.is_empty();
         let had_money = !is_whole && !order.captures.is_empty();
         ensure(status.is_sold() || order.kept > 0 || had_money, "wrong_status")?;
@@ -500,7 +503,8 @@ impl Model {
             _ => return Err("wrong_status"),
         };
         ensure(order.total <= self.limit_of(actor), "refund_limit_exceeded")?;
-        let (units, amount) = (order.sold(), order.total);
+        let units = order.sold();
+        let amount = order.total;
         self.give_back(at, &units, amount, restock);
         self.enter(at, status);
         Ok(())
@@ -514,7 +518,8 @@ impl Model {
     }
 
     fn begin(&mut self, actor: Actor, ask: &PaymentBegin) -> Verdict {
-        let (now, is_level_2) = (self.now, self.level >= 2);
+        let now = self.now;
+        let is_level_2 = self.level >= 2;
         let order = self.payable(actor, ask.order)?;
         ensure(ask.amount == order.total, "amount_mismatch")?;
         ensure(!order.confirming, "payment_in_progress")?;

@@ -11,7 +11,8 @@ type Verdict = Result<(), &'static str>;
 
 impl Model {
     pub(super) fn change_sale(&mut self, ask: &SaleUpdate) -> Verdict {
-        let (now, corrects) = (self.now, self.level >= 3);
+        let now = self.now;
+        let corrects = self.level >= 3;
         let offer = self.live_offer(ask.id)?;
         let is_fixed = ask.opens_at.is_some()
             || (ask.price.is_some() && !(corrects && offer.paused))

@@ -29,7 +29,9 @@ fn derived_ids_are_version_7_and_sort_by_time() {
         derived(Stamp { revision: Revision::new(revision), now: Millis::new(now) }, counter)
     };
     // Time, version 7, counter, variant 2, revision; what does not fit is cut off.
-    let (now, revision, counter) = (0x7001_0234_5678_9abc, 0xf333_4444_5555_6666, 0xfdef);
+    let now = 0x7001_0234_5678_9abc;
+    let revision = 0xf333_4444_5555_6666;
+    let counter = 0xfdef;
     assert_eq!(at(now, revision, counter), 0x0234_5678_9abc_7def_b333_4444_5555_6666);
     assert!(at(5, 9, 4095) < at(6, 1, 0));
     assert_ne!(at(5, 9, 0), at(5, 9, 1));

@@ -20,7 +20,8 @@ fn a_language_keeps_any_well_formed_tag() {
 #[test]
 fn an_account_in_another_language_stays_out_of_a_level_1_log() {
     for (tag, is_new) in [("en", false), ("ko", false), ("fr", true)] {
-        let (id, sealed) = (UserId::new(1), || Sealed(vec![1; 66]));
+        let id = UserId::new(1);
+        let sealed = || Sealed(vec![1; 66]);
         let account = || Account {
             email_index: EmailIndex([1; 32]),
             email_key: 1,
@@ -30,7 +31,8 @@ fn an_account_in_another_language_stays_out_of_a_level_1_log() {
             password_version: 1,
             language: Language::from_tag(tag).unwrap(),
         };
-        let (data_key, proof) = (sealed(), [0; 32]);
+        let data_key = sealed();
+        let proof = [0; 32];
         let sign_up = UserSignUp {
             terms_version: None,
             id,

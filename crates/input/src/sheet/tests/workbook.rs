@@ -22,7 +22,9 @@ pub(super) struct Parts(Vec<(String, String)>);
 impl Parts {
     /// A workbook with sheets of these states and rows.
     pub(super) fn of(sheets: &[(&str, &str)]) -> Self {
-        let (mut listed, mut related, mut parts) = (String::new(), String::new(), Self(Vec::new()));
+        let mut listed = String::new();
+        let mut related = String::new();
+        let mut parts = Self(Vec::new());
         for (n, (state, rows)) in sheets.iter().enumerate() {
             write!(listed, r#"<sheet name="{n}" state="{state}" r:id="{n}"/>"#).unwrap();
             let kind = format!("{RELATION}/worksheet");
@@ -30,7 +32,8 @@ impl Parts {
             let sheet = format!("<worksheet><sheetData>{rows}</sheetData></worksheet>");
             parts = parts.with(&format!("xl/{n}.xml"), &sheet);
         }
-        let (mut formats, mut styles) = (String::new(), "<xf/>".to_owned());
+        let mut formats = String::new();
+        let mut styles = "<xf/>".to_owned();
         for (code, id) in FORMATS.iter().zip(164..) {
             write!(formats, r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#).unwrap();
             write!(styles, r#"<xf numFmtId="{id}"/>"#).unwrap();
@@ -114,7 +117,9 @@ fn the_first_visible_sheet_with_a_header_is_read() {
     let title = r#"<row><c t="s"><v>1</v></c></row>"#;
     let table =
         |price| format!(r#"{title}{HEAD}<row><c t="s"><v>4</v></c><c><v>{price}</v></c></row>"#);
-    let (old, new, later) = (table(1), table(2), table(3));
+    let old = table(1);
+    let new = table(2);
+    let later = table(3);
     let sheets = [("hidden", &*old), ("visible", title), ("visible", &new), ("visible", &later)];
     assert_eq!(shown(Parts::of(&sheets).zipped()).unwrap(), ["3 Vase|2"]);
 }

@@ -63,9 +63,11 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
         pays: false,
     };
     let entries = phase::run(load, tokens).await?;
-    let (acknowledged, unknown) = (entries.answered("201"), entries.lost + entries.unknown());
+    let acknowledged = entries.answered("201");
+    let unknown = entries.lost + entries.unknown();
     if acknowledged < entrants {
-        let (answers, lost) = (json!(entries.answers), entries.lost);
+        let answers = json!(entries.answers);
+        let lost = entries.lost;
         let message = format!(
             "only {acknowledged} of {entrants} buyers could enter the draw: responses {answers}, \
              {lost} lost"

@@ -43,7 +43,8 @@ impl Opening {
         let observed_ms = began.elapsed().as_millis().try_into()?;
         let times = event_times(admin, before).await?;
         let of = |name| times.get(name).with_context(|| format!("the draw has no event {name}"));
-        let ((frozen, _), (drawn, _)) = (of("sale.opened")?, of("sale.drawn")?);
+        let (frozen, _) = of("sale.opened")?;
+        let (drawn, _) = of("sale.drawn")?;
         let (first, last) = of("order.created")?;
         Ok(Self {
             winners: stock.held,
@@ -70,7 +71,8 @@ impl Opening {
 
 /// For each type of event after a revision, the log times of the first and the last.
 async fn event_times(admin: &Client, after: u64) -> anyhow::Result<BTreeMap<String, (i64, i64)>> {
-    let (mut times, mut cursor) = (BTreeMap::new(), None);
+    let mut times = BTreeMap::new();
+    let mut cursor = None;
     loop {
         let events = op::list_events().query("after", after).page(100, cursor);
         let page = requests::read(admin, events).await?;

@@ -60,7 +60,9 @@ fn field(body: &str, root: &str, path: &str) -> Option<String> {
 /// the document is complete and has this root.
 fn fields(body: &str, root: &str) -> Option<Vec<(String, String)>> {
     let mut reader = Reader::from_str(body);
-    let (mut path, mut found, mut text_from) = (Vec::<String>::new(), Vec::new(), None);
+    let mut path = Vec::<String>::new();
+    let mut found = Vec::new();
+    let mut text_from = None;
     loop {
         let before = usize::try_from(reader.buffer_position()).ok()?;
         match reader.read_event().ok()? {

@@ -33,7 +33,8 @@ impl Run {
     /// Returns a mail's subject, text and attachments, and the order that it was made from. Returns `None`
     /// if it is dropped.
     fn compose(&self, mail: &Effect) -> Option<(String, Order)> {
-        let (rows, (id, topic)) = (&self.history.memory, topic_of(mail)?);
+        let rows = &self.history.memory;
+        let (id, topic) = topic_of(mail)?;
         let facts = OrderFacts::read(rows, mail.id, topic, &rows.get::<Order>(id).unwrap())?;
         // The shop's name, links and bank details are meant to be those of today.
         let profile = Profile { payment_instructions: Some("IBAN".into()), ..Profile::default() };

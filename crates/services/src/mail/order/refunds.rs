@@ -59,8 +59,8 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     if let Some(note) = last.iter().find_map(|refund| refund.note.as_ref()?.readable()) {
         w.say_with("mail-order-reason", "reason", note);
     }
-    let (pending, earlier_pending) =
-        (sum(&last, RefundStatus::Pending), sum(&earlier, RefundStatus::Pending));
+    let pending = sum(&last, RefundStatus::Pending);
+    let earlier_pending = sum(&earlier, RefundStatus::Pending);
     let amounts = [
         ("mail-order-refund-succeeded", sum(&last, RefundStatus::Succeeded)),
         ("mail-order-refund-pending", pending),

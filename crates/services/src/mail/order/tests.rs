@@ -25,8 +25,10 @@ const REFUND: Topic = Topic::Changed(OrderNotice::Refund(RefundId::new(0)));
 const RETURN: Topic = Topic::Changed(OrderNotice::ReturnRequested(NOW));
 
 fn line(name: &str, quantity: u32, amount: i64, extra: LineExtra) -> Line {
-    let (product, currency) = (ProductId::new(quantity.into()), Currency::new("EUR").unwrap());
-    let (name, unit_price) = (name.to_owned(), Money { amount, currency });
+    let product = ProductId::new(quantity.into());
+    let currency = Currency::new("EUR").unwrap();
+    let name = name.to_owned();
+    let unit_price = Money { amount, currency };
     Line { pool: PoolId::Product(product), product, name, unit_price, quantity, extra }
 }
 
@@ -40,7 +42,8 @@ fn facts(status: Status) -> OrderFacts {
     ];
     let mut payment = Payment::default();
     if status.is_sold() || matches!(status, Status::Canceled | Status::Returned) {
-        let (provider, provider_ref) = (Some(Provider::Stripe), "pi_1".to_owned());
+        let provider = Some(Provider::Stripe);
+        let provider_ref = "pi_1".to_owned();
         let refund = RefundState::None;
         payment.captures.push(Capture { provider, provider_ref, amount: TOTAL, refund });
     }
@@ -305,7 +308,8 @@ fn a_transfer_is_explained_once_the_total_is_known() {
 
 #[test]
 fn the_confirmation_promises_only_what_holds_for_this_order() {
-    let (mut facts, paid) = (facts(Status::Paid), Topic::Entered(Status::Paid));
+    let mut facts = facts(Status::Paid);
+    let paid = Topic::Entered(Status::Paid);
     facts.order.lines[1].extra.is_final_sale = false;
     for (seconds, span) in
         [(86_400, "1 day"), (129_600, "36 hours"), (60, "1 minute"), (90, "90 seconds")]
@@ -328,7 +332,8 @@ fn the_confirmation_promises_only_what_holds_for_this_order() {
 fn a_status_that_a_timer_may_have_set_claims_nothing() {
     let claims = ["shipped", "on its way", "arrived", "delivered"];
     for (status, claim) in [(Status::Shipping, "shipped"), (Status::Delivered, "delivered")] {
-        let (mut facts, topic) = (facts(status), Topic::Entered(status));
+        let mut facts = facts(status);
+        let topic = Topic::Entered(status);
         facts.says(topic, &[claim], &["Tracking number"]);
         facts.order.extra.is_assumed = true;
         facts.says(topic, &[], &claims);
@@ -371,7 +376,8 @@ fn a_partial_refund_is_told_as_it_stands() {
 #[test]
 fn no_refund_is_promised_for_money_that_was_not_taken() {
     for status in [Status::Canceled, Status::Expired] {
-        let (mut facts, topic) = (facts(status), Topic::Entered(status));
+        let mut facts = facts(status);
+        let topic = Topic::Entered(status);
         facts.order.payment = Payment::default();
         facts.order.reason = Some(EndReason::ByCustomer);
         facts.says(topic, &["received no payment"], &["refund"]);

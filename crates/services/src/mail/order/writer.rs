@@ -138,7 +138,8 @@ impl<'a> Writer<'a> {
 
     /// Adds what was ordered, with its prices and terms, the shipping fee and the tax.
     pub(super) fn prices(&mut self) {
-        let (order, locale) = (self.order, self.locale);
+        let order = self.order;
+        let locale = self.locale;
         let items = order.lines.iter().map(|line| self.price_row(line)).collect();
         let mut sums = Vec::new();
         let is_fee_open = order.extra.shipping.amount == 0
@@ -163,7 +164,8 @@ impl<'a> Writer<'a> {
         let shares =
             if order.payment.waived() > 0 { order.paid_tax_shares() } else { order.tax_shares() };
         total.notes.extend(shares.into_iter().map(|share| {
-            let (amount, rate) = (self.money(share.tax), locale.percent(share.basis_points));
+            let amount = self.money(share.tax);
+            let rate = locale.percent(share.basis_points);
             text!(locale, "mail-order-tax", amount = amount, rate = rate)
         }));
         let adds_tax = order.payment.extra.external.as_ref().is_some_and(|it| it.adds_tax);

@@ -72,7 +72,8 @@ fn mailer(options: &MailOptions) -> Mailer {
 
 /// The error of one attempt, which shows nothing of the letter.
 async fn error_of(options: &MailOptions) -> MailError {
-    let (mailer, letter) = (mailer(options), letter());
+    let mailer = mailer(options);
+    let letter = letter();
     let sent = tokio::time::timeout(LONG, mailer.send(EFFECT, &letter)).await;
     let error = sent.expect("an end").unwrap_err();
     for printed in [error.to_string(), format!("{error:?}")] {
@@ -348,7 +349,8 @@ async fn a_certificate_that_is_not_trusted_or_of_another_name_is_refused() {
                 _ => Server::start(script).await,
             }
         };
-        let (server, other) = (start().await, start().await);
+        let server = start().await;
+        let other = start().await;
         let mut untrusted = encrypted(&other, tls, here.path());
         untrusted.smtp.port = server.port.into();
         let error = error_of(&untrusted).await;

@@ -39,7 +39,8 @@ async fn the_profile_names_a_sender_without_a_name_and_gets_the_replies() {
 async fn a_test_mail_reports_the_reply_and_neither_starts_nor_obeys_a_hold() {
     const REPLY: &str = "554 5.7.1 Access denied";
     let server = Server::start(Script { replies: &[("MAIL", REPLY)], ..Script::default() }).await;
-    let (mailer, profile) = (mailer(&plain(&server)), Profile::default());
+    let mailer = mailer(&plain(&server));
+    let profile = Profile::default();
     assert_eq!(send_test(&mailer, &profile).await, (Some("smtp_account"), Some(REPLY.to_owned())));
     assert_eq!(mailer.breaker().failures, 0);
 

@@ -95,8 +95,10 @@ impl Server {
         let tls = TlsAcceptor::from(Arc::new(config));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let (seen, script) = (Arc::<Mutex<Seen>>::default(), Arc::new(Mutex::new(script)));
-        let (watched, followed) = (Arc::clone(&seen), Arc::clone(&script));
+        let seen = Arc::<Mutex<Seen>>::default();
+        let script = Arc::new(Mutex::new(script));
+        let watched = Arc::clone(&seen);
+        let followed = Arc::clone(&script);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 watched.lock().connections += 1;
@@ -159,7 +161,8 @@ impl Talk {
             Greeting::Busy => stream.write_all(b"421 too busy\r\n").await?,
         }
         stream.flush().await?;
-        let (mut encrypted, mut mails) = (false, 0);
+        let mut encrypted = false;
+        let mut mails = 0;
         loop {
             let mut line = String::new();
             if stream.read_line(&mut line).await? == 0 {

@@ -69,7 +69,8 @@ impl MailWorker {
         let recipient = opened.email().map_err(|_| ComposeError::KeyMissing)?.as_str().to_owned();
         let of_mailing = |topic| {
             let ring = self.keys.ring().ok_or(ComposeError::KeyMissing)?;
-            let (locale, keys) = (shop.locale(opened.account.language), &ring.own.fairness);
+            let locale = shop.locale(opened.account.language);
+            let keys = &ring.own.fairness;
             let written = self.read(|rows| {
                 let texts = &TextReader::of(rows, &self.keys, id);
                 mailing::Writer {
@@ -113,13 +114,15 @@ impl MailWorker {
             }
             Notice::Reminder { sale, opens_at } => {
                 let queued = reminder::Queued { sale, customer: id, opens_at };
-                let (now, locale) = (self.node.log_time(), shop.locale(opened.account.language));
+                let now = self.node.log_time();
+                let locale = shop.locale(opened.account.language);
                 let written = self.read(|rows| reminder::write(rows, queued, now, locale, shop))?;
                 let (subject, body) = written.ok_or(ComposeError::Obsolete)?;
                 return Ok(Email::new(recipient, locale, shop, subject, body));
             }
             Notice::NextDrop { sale, variant } => {
-                let (now, locale) = (self.node.log_time(), shop.locale(opened.account.language));
+                let now = self.node.log_time();
+                let locale = shop.locale(opened.account.language);
                 let written = self.read(|rows| {
                     reminder::write_next_drop(rows, (sale, variant), now, locale, shop)
                 })?;

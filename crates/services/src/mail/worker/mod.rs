@@ -112,7 +112,8 @@ impl MailWorker {
     async fn send(&self) {
         // A mail stays in `taken` from the start of its attempt until the rows show the result.
         let mut taken = BTreeSet::new();
-        let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
+        let mut sending = FuturesUnordered::new();
+        let mut settling = FuturesUnordered::new();
         let mut bulk_from = Instant::now();
         let mut gate = self.gate.subscribe();
         loop {
@@ -157,7 +158,8 @@ impl MailWorker {
         use Priority::{Alarm, Bulk, Normal, Urgent};
         // The queues in order. Each is a priority, whether its mails are held, and the limit on
         // mails in flight when it is served.
-        let (capacity, one) = (self.mailer.capacity(), in_flight + 1);
+        let capacity = self.mailer.capacity();
+        let one = in_flight + 1;
         let queues = match capacity {
             Capacity::Held => return Vec::new(),
             // Prefers a mail that was not refused yet: it shows best whether the server refuses
@@ -195,7 +197,8 @@ impl MailWorker {
         // Alarm mail goes first. While the shop is on hold after a restore, nothing else goes at all.
         let (_, _, all) = queues[0];
         let others = if self.node.runs_effects() { &queues } else { &[][..] };
-        let (alarms, held_alarms) = ([(Alarm, false, all)], [(Alarm, true, all)]);
+        let alarms = [(Alarm, false, all)];
+        let held_alarms = [(Alarm, true, all)];
         // A probe must get to the other mails, in case the server refuses only those to an admin.
         let queues = match capacity {
             Capacity::Connections(_) => [&alarms, &held_alarms, others].concat(),
@@ -306,7 +309,8 @@ impl MailWorker {
     /// stored. Only the report is repeated, so that the mail is not resent while the cluster takes
     /// no writes.
     async fn record(&self, report: EffectReport) {
-        let (id, attempts) = (report.id, report.attempts);
+        let id = report.id;
+        let attempts = report.attempts;
         let action = Action::EffectReport(report);
         let command = Command::by_node(action);
         let mut failures = 0;

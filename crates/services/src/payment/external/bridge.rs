@@ -171,7 +171,8 @@ impl Bridge {
         sale: &SampleSale,
         report: &mut CheckoutReport,
     ) -> Result<(), CallError> {
-        let (payment, number) = (PaymentId::new(rand::random::<u128>() >> 8), &sale.cart.number);
+        let payment = PaymentId::new(rand::random::<u128>() >> 8);
+        let number = &sale.cart.number;
         let [mut open, close] = ["open", "close"].map(|action| {
             let mut body = envelope(action, payment, 1, Some(number));
             body["test"] = true.into();

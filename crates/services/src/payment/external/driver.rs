@@ -146,7 +146,8 @@ impl CheckoutReport {
         let allowed = mismatch::allowed_totals(cart.total(), amounts, sale.adds_tax);
         if theirs.is_none_or(|it| !allowed.contains(&it)) {
             let money = |amount| MoneyBody::of(amount, cart.currency);
-            let (total, expected_total) = (theirs.map(money), Some(money(cart.total())));
+            let total = theirs.map(money);
+            let expected_total = Some(money(cart.total()));
             let finding = CheckoutFinding::of("total_differs", None);
             self.findings.push(CheckoutFinding { total, expected_total, ..finding });
         }

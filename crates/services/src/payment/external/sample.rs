@@ -18,13 +18,17 @@ impl SampleSale {
     /// Returns `None` if there is no such sale. `makes_order` asks the checkout test to place a
     /// real test order in the external shop, and is ignored if the total is zero.
     pub fn of(rows: &dyn RowSource, id: SaleId, makes_order: bool) -> Option<Self> {
-        let (sale, shop) = (rows.get::<Sale>(id)?, rows.shop());
-        let (profile, currency) = (&shop.profile, sale.price.currency);
+        let sale = rows.get::<Sale>(id)?;
+        let shop = rows.shop();
+        let profile = &shop.profile;
+        let currency = sale.price.currency;
         let named = profile.shipping.iter().flat_map(|it| it.countries.iter().flatten().copied());
         let served = profile.country.filter(|it| profile.shipping_rule(*it).is_some());
         let country = served.into_iter().chain(named).next().or(profile.country);
         let parcel_tax = country.and_then(|it| profile.shipping_tax_of(it));
-        let (mut lines, mut units, mut has_parcel) = (Vec::new(), Vec::new(), false);
+        let mut lines = Vec::new();
+        let mut units = Vec::new();
+        let mut has_parcel = false;
         for id in sale.sales_with_stock() {
             let variant = rows.get::<Sale>(id)?;
             let product = rows.get::<Product>(variant.product)?;
@@ -54,8 +58,8 @@ impl SampleSale {
             line2: None,
         });
         let number = format!("TEST{:06}", rand::random_range(0..1_000_000));
-        let (cart, settings) =
-            (Cart { number, currency, lines, shipping }, rows.get::<SettingsExtra>(()));
+        let cart = Cart { number, currency, lines, shipping };
+        let settings = rows.get::<SettingsExtra>(());
         let settings = settings.unwrap_or_default();
         Some(Self {
             // A free order gets no link.

@@ -94,7 +94,8 @@ impl Limiter {
             kinds.map(|it| self.running[index(it)].load(Relaxed)).sum()
         };
         let count = |limit| usize::try_from(limit).unwrap_or(usize::MAX);
-        let (concurrency, rate) = (count(self.limits.concurrency), count(self.limits.rate));
+        let concurrency = count(self.limits.concurrency);
+        let rate = count(self.limits.rate);
         let unsent_max = if rate == 0 { UNSENT_MAX } else { rate.div_ceil(2) };
         let room = concurrency.saturating_sub(running(&|_| true));
         let room = room.min(unsent_max.saturating_sub(self.unsent[index(kind)].load(Relaxed)));
@@ -110,7 +111,8 @@ impl Limiter {
     pub(super) fn permit(&self, kind: CallKind) -> Permit<'_> {
         self.running[index(kind)].fetch_add(1, Relaxed);
         self.unsent[index(kind)].fetch_add(1, Relaxed);
-        let (is_unsent, explanation) = (AtomicBool::new(true), Mutex::default());
+        let is_unsent = AtomicBool::new(true);
+        let explanation = Mutex::default();
         Permit { limiter: self, kind, is_unsent, explanation }
     }
 

@@ -6,8 +6,11 @@ use super::*;
 /// Returns how many were accepted and how many refused.
 fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
     let start = Instant::now();
-    let (mut pace, mut now) = (Pace::new(limit, start), start);
-    let (mut window, mut accepted, mut refused) = ((0, 0), 0, 0);
+    let mut pace = Pace::new(limit, start);
+    let mut now = start;
+    let mut window = (0, 0);
+    let mut accepted = 0;
+    let mut refused = 0;
     while (now - start).as_secs() < seconds {
         if let Err(at) = pace.take(now) {
             now = at;
@@ -37,7 +40,9 @@ fn a_known_limit_is_used_and_never_exceeded() {
 #[test]
 fn late_wake_ups_cost_little_and_cause_no_burst() {
     let start = Instant::now();
-    let (mut pace, mut now, mut sent) = (Pace::new(25, start), start, Vec::new());
+    let mut pace = Pace::new(25, start);
+    let mut now = start;
+    let mut sent = Vec::new();
     for late_ms in [10, 3, 25, 8, 14].into_iter().cycle().take(500) {
         while let Err(at) = pace.take(now) {
             now = at + Duration::from_millis(late_ms);
@@ -95,7 +100,8 @@ async fn a_refund_waits_until_no_buyer_does() {
 #[tokio::test]
 async fn the_next_permit_takes_the_place_of_the_first_call_that_ends() {
     let limiter = Limiter::new(ProviderLimits { concurrency: 2, rate: 0, total_rate: 0 }, SECOND);
-    let (first, _second) = (limiter.permit(CallKind::Create), limiter.permit(CallKind::Create));
+    let first = limiter.permit(CallKind::Create);
+    let _second = limiter.permit(CallKind::Create);
     let mut next = limiter.next_permit().boxed();
     assert!((&mut next).now_or_never().is_none());
     drop(first);
@@ -107,8 +113,8 @@ async fn the_next_permit_takes_the_place_of_the_first_call_that_ends() {
 fn a_long_retry_after_holds_up_the_whole_endpoint_only_up_to_the_limiters_maximum() {
     let limits = ProviderLimits::UNPUBLISHED;
     for (rest_max, rest) in [(REST.1, REST.1), (60 * SECOND, 30 * SECOND)] {
-        let (limiter, before) =
-            (Limiter::new(limits, SECOND).resting_up_to(rest_max), Instant::now());
+        let limiter = Limiter::new(limits, SECOND).resting_up_to(rest_max);
+        let before = Instant::now();
         limiter.permit(CallKind::Create).slow_down("any", Some(30 * SECOND));
         let next = limiter.gate("any").pace.lock().next;
         assert!((before + rest..=Instant::now() + rest).contains(&next));

@@ -25,7 +25,8 @@ impl Stripe {
         request: &ProviderRequest<'_>,
         mut buyer: Buyer,
     ) -> Result<Created, CallError> {
-        let (order, permit) = (request.order, request.permit);
+        let order = request.order;
+        let permit = request.permit;
         let total = Money { amount: order.total, currency: order.currency };
         buyer.address.take_if(|_| self.methods == StripeMethods::Card);
         let excluded = match self.methods {
@@ -56,7 +57,8 @@ impl Stripe {
         if let Some(cause) = unpayable(&error) {
             return Ok(Created::Refused(cause));
         }
-        let (payment, ApiError { code, param, request_log_url, .. }) = (order.payment_id(), error);
+        let payment = order.payment_id();
+        let ApiError { code, param, request_log_url, .. } = error;
         let explanation = permit.explanation();
         tracing::error!(%payment, code, param, explanation, request_log_url, "Stripe refused to create a payment");
         // An error that names a parameter may concern this order alone.

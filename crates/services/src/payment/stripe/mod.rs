@@ -173,8 +173,8 @@ impl Gateway for Stripe {
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress> {
         Box::pin(async move {
             let Some(id) = chosen(request.order) else { return Ok(Progress::Absent) };
-            let (path, key) =
-                (format!("{INTENTS}/{}/capture", name_in_path(id)?), request.attempt_key());
+            let path = format!("{INTENTS}/{}/capture", name_in_path(id)?);
+            let key = request.attempt_key();
             let form = Content::Form(format!("amount_to_capture={}", request.order.total));
             let capture = Outgoing::post("capture", &path, form).keyed(&key);
             let capture = capture.only_if(&*request.may_take_money);
@@ -514,7 +514,8 @@ impl Stripe {
                 // stop the shipment.
                 Err(error) if error.code == PERMISSION_MISSING => {
                     tracing::error!("Stripe's disputes cannot be read; let the key read them");
-                    let (provider_ref, amount) = (intent.id.clone(), charge.amount);
+                    let provider_ref = intent.id.clone();
+                    let amount = charge.amount;
                     vec![
                         facts::Dispute { provider_ref, status: DisputeStatus::Open, amount }.into(),
                     ]
@@ -608,7 +609,8 @@ fn has_refunds(order: &Order) -> bool {
 /// Returns the charge that an intent has captured, without its refunds and its dispute; `None` if
 /// nothing was captured.
 fn bare_charge(intent: &Intent) -> Option<Charge> {
-    let (provider_ref, amount) = (intent.id.clone(), intent.taken()?);
+    let provider_ref = intent.id.clone();
+    let amount = intent.taken()?;
     Some(Charge { provider_ref, amount, refunds: Vec::new(), dispute: None })
 }
 

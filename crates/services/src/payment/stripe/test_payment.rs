@@ -112,8 +112,8 @@ impl Stripe {
         let headers = headers(&self.client_key).ok_or(CallError::refused(CLIENT_KEY_REFUSED))?;
         let secret = intent.client_secret.as_deref().unwrap_or_default();
         let query = Serializer::new(String::new()).append_pair("client_secret", secret).finish();
-        let (browser, target) =
-            (self.http.anonymous_at(self.http.url()), format!("{path}?{query}"));
+        let browser = self.http.anonymous_at(self.http.url());
+        let target = format!("{path}?{query}");
         let reply = browser.send(permit, Outgoing::get("retrieve", &target).with(headers)).await?;
         match reply.status.as_u16() {
             200 => Ok(()),

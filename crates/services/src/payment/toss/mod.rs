@@ -93,7 +93,8 @@ impl Gateway for Toss {
 
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress> {
         Box::pin(async move {
-            let (order, key) = (request.order, request.attempt_key());
+            let order = request.order;
+            let key = request.attempt_key();
             let ours = order_id(order.payment_id(), order.payment.attempt);
             let body =
                 json!({ "paymentKey": chosen(order), "orderId": ours, "amount": order.total });
@@ -133,8 +134,8 @@ impl Gateway for Toss {
                 is_under_way: false,
             };
             for attempt in (1..=order.payment.attempt).rev() {
-                let (ours, is_last) =
-                    (order_id(order.payment_id(), attempt), attempt == order.payment.attempt);
+                let ours = order_id(order.payment_id(), attempt);
+                let is_last = attempt == order.payment.attempt;
                 // The last attempt is looked up by the key from the browser, which may have
                 // authenticated it twice.
                 let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
@@ -194,7 +195,8 @@ impl Gateway for Toss {
                     body["taxFreeAmount"] = tax_free.into();
                 }
             }
-            let (path, key) = (cancel_path(name)?, request.refund_key(refund));
+            let path = cancel_path(name)?;
+            let key = request.refund_key(refund);
             let cancel = Outgoing::post("cancel", &path, Content::Json(body)).keyed(&key);
             match self.send::<Payment>(request.permit, cancel).await? {
                 Ok(found) => {
@@ -223,7 +225,8 @@ impl Gateway for Toss {
     ) -> Response<'a, Result<(), String>> {
         Box::pin(with_retries(move || async move {
             // Without an amount, Toss cancels the balance, so a repeated request needs no key.
-            let (path, body) = (cancel_path(name)?, json!({ "cancelReason": "order not found" }));
+            let path = cancel_path(name)?;
+            let body = json!({ "cancelReason": "order not found" });
             let cancel = Outgoing::post("cancel", &path, Content::Json(body));
             Ok(match self.send::<Payment>(permit, cancel).await? {
                 Err(code) if !ALREADY_DONE.contains(&code.as_str()) => Err(plain_code(&code)),
@@ -238,7 +241,8 @@ impl Gateway for Toss {
         period: Range<Millis>,
     ) -> Response<'a, ChargeList> {
         Box::pin(async move {
-            let (mut listing, mut after) = (ChargeList::new(), None);
+            let mut listing = ChargeList::new();
+            let mut after = None;
             loop {
                 let path = transactions_path(&period, after.as_deref());
                 let page = with_retries(|| self.send(permit, Outgoing::get("transactions", &path)))
@@ -247,7 +251,8 @@ impl Gateway for Toss {
                     page.map_err(|_| CallError::refused("list_refused"))?;
                 for found in &page {
                     let Some((payment, _)) = attempt_of(&found.order_id) else { continue };
-                    let (kept, claims) = (found.taken(), Vec::new());
+                    let kept = found.taken();
+                    let claims = Vec::new();
                     let listed = ListedCharge {
                         payment,
                         kept,
@@ -324,7 +329,8 @@ impl Toss {
         }
         // Sent without an idempotency key, so that Toss does not replay a failure. That is safe,
         // because no money can move.
-        let (path, body) = (cancel_path(&found.key)?, json!({ "cancelReason": NO_DEPOSITS }));
+        let path = cancel_path(&found.key)?;
+        let body = json!({ "cancelReason": NO_DEPOSITS });
         let cancel = Outgoing::post("cancel", &path, Content::Json(body));
         match self.send::<Payment>(request.permit, cancel).await {
             Ok(Ok(closed)) => closed.progress().map_err(|status| self.unlisted(status)),

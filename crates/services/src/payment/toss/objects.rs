@@ -86,7 +86,8 @@ impl Payment {
             return None;
         }
         let refunds = self.cancels.iter().flatten().filter(|it| it.amount > 0).map(Cancel::fact);
-        let (provider_ref, amount) = (self.key.clone(), self.total_amount);
+        let provider_ref = self.key.clone();
+        let amount = self.total_amount;
         let mut charge = Charge { provider_ref, amount, refunds: refunds.collect(), dispute: None };
         let unlisted = charge.kept().saturating_sub(self.balance_amount.max(0));
         if unlisted > 0 {

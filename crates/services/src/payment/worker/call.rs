@@ -155,7 +155,8 @@ impl ProviderCall<'_> {
     /// Asks the provider for the result of a payment attempt whose outcome is unknown. If it took
     /// no money and the order may still be charged, sends the confirmation again.
     async fn look_up(&self) -> Result<Next, CallError> {
-        let (gateway, request) = (self.gateway()?, self.request());
+        let gateway = self.gateway()?;
+        let request = self.request();
         let statement = observed(gateway.inspect(&request)).await?;
         if let Some(charge) = self.unrecorded(&statement.charges) {
             // The provider took the money, but its response did not reach us.
@@ -227,7 +228,8 @@ impl ProviderCall<'_> {
                 }
             }
         }
-        let (charges, is_open) = (statement.charges, statement.is_open);
+        let charges = statement.charges;
+        let is_open = statement.is_open;
         Ok(Next::Report(ProviderReport::Checked { news, charges, is_open }))
     }
 
@@ -245,7 +247,8 @@ impl ProviderCall<'_> {
         let Some((capture, refund)) = capture.zip(refunds::unsent(&self.order, position)) else {
             return Ok(Next::Retry(OPEN));
         };
-        let (request, name) = (self.request(), &capture.provider_ref);
+        let request = self.request();
+        let name = &capture.provider_ref;
         let refunded = self.begun(self.gateway()?.refund(&request, name, &refund)).await?;
         let Some(refunded) = refunded else { return Ok(Next::Nothing) };
         if let RefundResult::Refused(code) = &refunded {
@@ -328,7 +331,8 @@ impl ProviderCall<'_> {
         if !self.is_level_1() {
             return Next::Report(ProviderReport::Charges(vec![charge]));
         }
-        let (provider, amount) = (self.provider, charge.kept());
+        let provider = self.provider;
+        let amount = charge.kept();
         Next::Settle(Settlement::Captured { provider, provider_ref: charge.provider_ref, amount })
     }
 
@@ -412,7 +416,8 @@ impl ProviderCall<'_> {
     /// `wait_ms`. Below feature level 5 the record does not identify the call, so it may delay a
     /// different call that the order needs by then.
     pub(super) async fn repeat_after(&self, wait_ms: i64, code: &str) {
-        let (call, code) = (self.wanted.call, code.to_owned());
+        let call = self.wanted.call;
+        let code = code.to_owned();
         let attempt = if self.has(Feature::ComparedStates) {
             Attempt::RetryCall { call, wait_ms, code }
         } else {
@@ -438,7 +443,8 @@ impl ProviderCall<'_> {
     /// Records this attempt in the cluster. Returns `None` if the proposal fails, or if the order
     /// no longer needs this call.
     async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
-        let (id, attempts) = (self.effect.id, self.effect.attempts);
+        let id = self.effect.id;
+        let attempts = self.effect.attempts;
         let effect = self.node.read(|rows| rows.get::<Effect>(id)).ok()??;
         let is_same = matches!(effect.work, Work::Payment(now) if now.call == self.wanted.call);
         if !is_same || self.is_another_refund_next() {
@@ -485,9 +491,12 @@ impl ProviderCall<'_> {
     }
 
     fn request(&self) -> ProviderRequest<'_> {
-        let (order, effect, permit) = (&self.order, &self.effect, &self.permit);
+        let order = &self.order;
+        let effect = &self.effect;
+        let permit = &self.permit;
         let may_take_money = Box::new(|| self.may_take_money());
-        let (now, shop) = (self.node.log_time(), self.node.cluster_uuid());
+        let now = self.node.log_time();
+        let shop = self.node.cluster_uuid();
         ProviderRequest { order, effect, permit, now, shop, may_take_money }
     }
 

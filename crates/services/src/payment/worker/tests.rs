@@ -49,7 +49,8 @@ async fn confirmed(token: &str) -> (TempDir, PaymentWorker) {
         expected_total: None,
         pass: Pass::default(),
     };
-    let (provider, reference) = (Provider::Sandbox, Some(token.to_owned()));
+    let provider = Provider::Sandbox;
+    let reference = Some(token.to_owned());
     let select = PaymentSelect { order: ORDER, provider, two_phase: false, reference };
     let begin = PaymentBegin { order: ORDER, amount: PRICE, reference: None };
     for (actor, action) in [
@@ -78,9 +79,13 @@ fn effect(runner: &PaymentWorker) -> Arc<Effect> {
 /// Makes the call that the rows ask for, as a leader with this view of it would.
 async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
     let Work::Payment(wanted) = effect.work else { panic!("not a payment") };
-    let (node, keyring, provider) = (&runner.node, &runner.keyring, Provider::Sandbox);
-    let (link, kind) = (runner.providers.link(provider), wanted.call.kind());
-    let (permit, order) = (link.limiter.permit(kind), order(runner));
+    let node = &runner.node;
+    let keyring = &runner.keyring;
+    let provider = Provider::Sandbox;
+    let link = runner.providers.link(provider);
+    let kind = wanted.call.kind();
+    let permit = link.limiter.permit(kind);
+    let order = order(runner);
     let breaker = Some(Attempt::begin(link.breaker(kind)).expect("calls are not paused"));
     let gateway = link.gateway();
     ProviderCall {

@@ -26,7 +26,8 @@ impl Client {
         token: Option<&str>,
         of: Option<&StoredSession>,
     ) -> anyhow::Result<http::Response<Incoming>> {
-        let (began, may_repeat) = (Instant::now(), self.retries_when_busy && !request.is_write());
+        let began = Instant::now();
+        let may_repeat = self.retries_when_busy && !request.is_write();
         loop {
             let response = self.send_with_failover(request, token, of).await?;
             let time_left = self.limit.saturating_sub(began.elapsed());

@@ -17,7 +17,9 @@ impl Client {
     /// It gives up once every node has been tried and `--timeout` has passed since the first failure. Any
     /// other error, such as an expired position or an ended session, is returned at once.
     pub async fn read_with_retries(&self, read: impl Into<Call>) -> anyhow::Result<Response> {
-        let (read, mut first_failure, mut attempts) = (read.into(), None, 0);
+        let read = read.into();
+        let mut first_failure = None;
+        let mut attempts = 0;
         loop {
             let error = match self.send(read.clone()).await {
                 Ok(response) if response.status.is_success() => return Ok(response),

@@ -400,7 +400,8 @@ impl Client {
         &self,
         list: impl Fn() -> Request<List<T>>,
     ) -> anyhow::Result<Vec<T>> {
-        let (mut items, mut cursor) = (Vec::new(), None);
+        let mut items = Vec::new();
+        let mut cursor = None;
         loop {
             let page = self.get(list().page(100, cursor)).await?;
             items.extend(page.data);

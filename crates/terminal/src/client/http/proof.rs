@@ -77,7 +77,8 @@ impl Client {
             return Ok(false);
         };
         let nonce = format!("{:032x}", rand::random::<u128>());
-        let (session_id, generation) = (token.session(), token.generation);
+        let session_id = token.session();
+        let generation = token.generation;
         let body = NodeProofRequest { session_id, generation, nonce: nonce.clone() };
         let request = encode(node, &super::keyed(op::prove_node(&body)), None);
         let request = request.map_err(|error| error.to_string())?;
@@ -121,7 +122,8 @@ mod tests {
 
     #[test]
     fn a_url_is_proved_as_host_and_port_and_never_without_the_tls_of_the_login() {
-        let (plain, encrypted) = ("http://n1:8081", "https://n1:8081");
+        let plain = "http://n1:8081";
+        let encrypted = "https://n1:8081";
         for (node, login, address) in [
             ("http://n2:8081", plain, Some("n2:8081")),
             ("http://n2", plain, Some("n2:80")),

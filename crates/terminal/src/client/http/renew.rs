@@ -35,7 +35,8 @@ impl Client {
         }
         let refusal = response.refusal();
         if matches!(response.status.as_u16(), 401 | 403) {
-            let (email, url) = (mine.email.clone(), self.base().to_owned());
+            let email = mine.email.clone();
+            let url = self.base().to_owned();
             return Err(SessionEnded { email, url, why: refusal.message }.into());
         }
         Err(refusal.into())

@@ -132,7 +132,9 @@ impl Edit {
         let (operation, fields) = fields(object).ok_or(PageError::NotFound)?;
         let path = object.join("/");
 
-        let (mut offered, mut note, mut subject) = (fields.clone(), None, Subject::Other);
+        let mut offered = fields.clone();
+        let mut note = None;
+        let mut subject = Subject::Other;
         let (name, current, version) = match object {
             ["products", id] => {
                 let (mut product, version) = v.get_with_etag(op::get_product(id)).await?;
@@ -149,7 +151,8 @@ impl Edit {
                 }
                 // With pictures, `image_url` follows from the first.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
-                let (name, current) = (full_name(&product.name, &product.options), json!(product));
+                let name = full_name(&product.name, &product.options);
+                let current = json!(product);
                 subject = Subject::Product(Box::new(product));
                 (Some(name), current, version)
             }

@@ -88,11 +88,13 @@ async fn of_product(
     new: &Changes,
 ) -> Result<Vec<String>, PageError> {
     let has = |name: &str| new.contains_key(name);
-    let (is_draft, is_gone) = (product.draft, product.status == Availability::Discontinued);
+    let is_draft = product.draft;
+    let is_gone = product.status == Availability::Discontinued;
     let was_offered = !is_draft && !is_gone;
     // `draft` and `status` each have two values, so any change flips them.
     let is_offered = is_draft == has("draft") && is_gone == has("status");
-    let (mut notes, mut line) = (Vec::new(), 0);
+    let mut notes = Vec::new();
+    let mut line = 0;
     if has("price") {
         let sales = product.sales.iter().flatten();
         notes.extend(sales.flat_map(|sale| consequence::of_price(v, sale, product)));

@@ -24,7 +24,8 @@ impl Field {
         is_required: bool,
         currency: Option<&str>,
     ) -> Markup {
-        let (name, label) = (self.name(), word(v, self.0));
+        let name = self.name();
+        let label = word(v, self.0);
         let hint = match self.1 {
             Kind::Price if currency.is_none() => Some(text!(v, "console-price-no-currency")),
             _ if name == "admit_per_second" => Some(pace_hint(v)),

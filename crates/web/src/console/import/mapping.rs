@@ -28,8 +28,8 @@ impl Mapping {
         };
         let read =
             |sheet, column| Self { sheet: texts(sheet).next(), columns: texts(column).collect() };
-        let (mut chosen, checked) =
-            (read("sheet", "column"), read("checked_sheet", "checked_column"));
+        let mut chosen = read("sheet", "column");
+        let checked = read("checked_sheet", "checked_column");
         if chosen.sheet != checked.sheet {
             // Another sheet has other columns.
             chosen.columns.clear();

@@ -18,7 +18,8 @@ const LINES_SHOWN_MAX: usize = 500;
 pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
     let rows = problem.errors.iter().map(|error| {
         let mut place = error.pointer.split('/').skip(2);
-        let (line, column) = (place.next(), place.next());
+        let line = place.next();
+        let column = place.next();
         // The page has the inputs that this advice points to.
         let detail = error.detail.trim_end_matches(MAPPING_HINT);
         [or_dash(line), or_dash(column.map(|name| html! { code { (name) } })), cell(detail)]

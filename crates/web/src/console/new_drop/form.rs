@@ -95,7 +95,8 @@ impl Form<'_> {
     /// Renders the whole "New drop" form, with `key` as its idempotency key. For a new product, a
     /// notice comes first if the shop has no time zone or no currency.
     fn render(&self, key: &str) -> Markup {
-        let (v, shop) = (self.v, &self.v.shop.details);
+        let v = self.v;
+        let shop = &self.v.shop.details;
         let (action, next) = self.product.map_or_else(
             || ("/console/drops", "/console/drops/new".to_owned()),
             |it| ("/console/sales", url::with("/console/sales/new", "product_id", &it.id)),

@@ -96,7 +96,9 @@ pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
             (error(v, name))
         }
     };
-    let (size, colour, units) = (word(v, "size"), word(v, "colour"), word(v, "units"));
+    let size = word(v, "size");
+    let colour = word(v, "colour");
+    let units = word(v, "units");
     html! {
         p.hint { (text!(v, "drop-grid-hint")) }
         div.fields { @for field in [SIZE_OPTION, COLOUR_OPTION] { (field.input(v, &value(field.0), false)) } }
@@ -127,7 +129,8 @@ pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
 /// Renders the picture field of a colour column. The style sheet shows it once the colour has a
 /// name, and a script puts that name in its label.
 fn picture_field(v: &Visit, column: usize) -> Markup {
-    let (name, colour) = (format!("images{column}"), format!("colour{column}"));
+    let name = format!("images{column}");
+    let colour = format!("colour{column}");
     let numbered = format!("{} {}", word(v, "colour"), column + 1);
     let label = v.optional_form_value(&colour).unwrap_or(numbered);
     html! {
@@ -215,7 +218,8 @@ fn axis(
     let name = errors.check(option.0, name).unwrap_or_else(|| option.0.to_owned());
     let mut all = Vec::new();
     for at in used {
-        let (pointer, typed) = (format!("{prefix}/{at}"), v.form_value(&format!("{prefix}{at}")));
+        let pointer = format!("{prefix}/{at}");
+        let typed = v.form_value(&format!("{prefix}{at}"));
         let value = errors.check(&pointer, clean(v, typed, OPTION_CHARS_MAX, false));
         let options: Options = value.map(|value| (name.clone(), value)).into_iter().collect();
         if !options.is_empty() && all.contains(&options) {

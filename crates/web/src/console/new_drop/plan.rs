@@ -195,7 +195,8 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
     let currency = v.shop.details.currency.as_deref();
     let price = errors.check("price", decimal::price(v, v.form_value("price"), currency));
     let no_shipping = errors.check("no_shipping", flag(v, "no_shipping")).flatten();
-    let (cells, plain) = (grid::entered(v, errors), v.form_value("units"));
+    let cells = grid::entered(v, errors);
+    let plain = v.form_value("units");
     let mut stock = 0;
     if cells.is_none() == plain.is_empty() {
         errors.add("units", text!(v, "console-drop-sizes-or-units"));
@@ -294,7 +295,8 @@ fn window(
     let mut time = |name: &str| {
         v.optional_form_value(name).and_then(|_| errors.check(name, local_time::entered(v, name)))
     };
-    let (opens_at, closes_at) = (time("opens_at"), time("closes_at"));
+    let opens_at = time("opens_at");
+    let closes_at = time("closes_at");
     if opens_at.is_some_and(|at| at < now.plus(-ago_max_ms)) {
         errors.add("opens_at", text!(v, "console-drop-opening-past"));
     } else if opens_at.is_some_and(|at| at > now.plus(OPENS_AHEAD_MAX_MS)) {

@@ -75,7 +75,8 @@ fn row_option<'g>(grid: &'g Grid<'_>) -> Option<&'g String> {
 /// submitted value or else its available stock. One without any is left empty, and so out of the sale. A last
 /// row and a last column take a new size and a new colour.
 pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
-    let (variants, grid) = (offered(product), grid_of(product));
+    let variants = offered(product);
+    let grid = grid_of(product);
     let can_add = can_restock(v) && v.may(op::create_product::OPERATION);
     let across = grid.across.filter(|_| can_add);
     let input = |name: &str, label: &str, proposed: String| {

@@ -94,7 +94,8 @@ fn notices(v: &Visit, order: &OrderBody, titles: &Titles) -> Markup {
             p.hint { (text!(v, "console-order-not-reinstatable")) }
         }
         @if let Some(it) = &order.payment.external {
-            @let (shop, number) = (it.shop.as_deref().unwrap_or_default(), it.number.as_deref().unwrap_or("–"));
+            @let shop = it.shop.as_deref().unwrap_or_default();
+            @let number = it.number.as_deref().unwrap_or("–");
             @let state = match &it.hold {
                 Some(hold) => format!("hold-{hold}"),
                 None if is_held_back(it) => "flagged".to_owned(),

@@ -58,7 +58,8 @@ pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
         for file in files.iter().filter(|file| file.name == input) {
             refusals.extend(add(v, file, &mut pictures).await.err());
         }
-        let (form, inner) = (v.form_mut(), format!("{name}."));
+        let form = v.form_mut();
+        let inner = format!("{name}.");
         form.retain(|key, _| !key.starts_with(&inner));
         if !refusals.is_empty() {
             form.insert(format!("{name}.refused"), refusals.join("\n"));
@@ -71,7 +72,8 @@ pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
 /// Splits a multipart form into its text fields and its files, skipping empty file inputs. Returns
 /// `None` if a text field was too large.
 fn split(parts: Vec<Part>) -> Option<(Form, Vec<Part>)> {
-    let (mut form, mut files) = (Form::new(), Vec::new());
+    let mut form = Form::new();
+    let mut files = Vec::new();
     for part in parts {
         match part.file_name.as_deref() {
             None => drop(form.insert(part.name, String::from_utf8_lossy(&part.content?).into())),
@@ -83,7 +85,8 @@ fn split(parts: Vec<Part>) -> Option<(Form, Vec<Part>)> {
 }
 
 fn unreadable(v: &Visit) -> PageError {
-    let (title, detail) = (text!(v, "error-invalid-form"), text!(v, "pictures-form-unreadable"));
+    let title = text!(v, "error-invalid-form");
+    let detail = text!(v, "pictures-form-unreadable");
     PageError::Refused(Box::new(Problem::field(&title, "", detail)))
 }
 

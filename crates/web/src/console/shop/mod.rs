@@ -175,8 +175,10 @@ async fn submit(v: &Visit, part: &str) -> Result<Page, PageError> {
 /// that updates them. A field counts as changed only if it differs both from what the form showed
 /// and from the stored value. Fails if any field is invalid.
 fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), PageError> {
-    let (current, mut errors) = (json!(shop), Errors::default());
-    let (mut changed, mut body) = (Vec::new(), Value::Object(Map::new()));
+    let current = json!(shop);
+    let mut errors = Errors::default();
+    let mut changed = Vec::new();
+    let mut body = Value::Object(Map::new());
     for field in fields().filter(|field| field.is_sent(v)) {
         let new = errors.check(field.0, field.entered(v, None));
         let new = new.filter(|new| was_shown(v, field, new) != Some(true));

@@ -65,7 +65,8 @@ pub(super) fn entered(
     currency: Option<&str>,
     errors: &mut Errors,
 ) -> Option<Vec<ShippingRuleBody>> {
-    let (mut rules, mut named) = (Vec::new(), Vec::new());
+    let mut rules = Vec::new();
+    let mut named = Vec::new();
     for (row, [countries, fee, free_from, rate]) in typed(v)?.into_iter().enumerate() {
         let name = |column: &str| format!("{column}/{row}");
         let countries = errors.check(&name("countries"), codes(v, countries));

@@ -39,7 +39,8 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     if v.form().contains_key(SHOWN) {
         return save(v, &lines(v)?).await;
     }
-    let (target, quantity) = (buy::target(v)?, typed(v, "quantity", 1)?);
+    let target = buy::target(v)?;
+    let quantity = typed(v, "quantity", 1)?;
     if quantity == 0 || !v.form().contains_key("add") {
         return set(v, target, quantity).await;
     }

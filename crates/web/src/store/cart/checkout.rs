@@ -47,7 +47,8 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
 /// the new total. Placing the order empties the cart, and resubmitting the form returns the same
 /// order.
 async fn order(v: &Visit) -> Result<String, PageError> {
-    let (lines, shown) = (lines(v)?, buy::shown_subtotal(v, 1)?);
+    let lines = lines(v)?;
+    let shown = buy::shown_subtotal(v, 1)?;
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };
     // An earlier submission of this form may have emptied the cart. Its idempotency key then
     // replays that order.

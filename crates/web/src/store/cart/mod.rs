@@ -58,7 +58,9 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items);
     // Items beyond what one order can hold get no picture or terms, which bounds these requests.
-    let (mut products, mut rows, mut sales) = (Vec::new(), Vec::new(), Vec::new());
+    let mut products = Vec::new();
+    let mut rows = Vec::new();
+    let mut sales = Vec::new();
     for wish in items.iter().take(LINES_MAX) {
         sales.push(match &wish.sale_id {
             Some(id) => load::sale(v, id).await.ok(),
@@ -67,7 +69,8 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     }
     let mut days = Vec::new();
     for (position, wish) in items.iter().enumerate() {
-        let (mut product, mut note) = (None, html! {});
+        let mut product = None;
+        let mut note = html! {};
         if let Some(sale) = sales.get(position) {
             product = match load::product(v, &wish.product_id).await {
                 Err(error) if error.is_missing() => None,

@@ -48,7 +48,8 @@ pub(super) fn entered(
     order: &OrderBody,
     all: &[u32],
 ) -> Result<Option<Vec<NewLine>>, PageError> {
-    let (mut units, mut errors) = (all.to_vec(), Errors::default());
+    let mut units = all.to_vec();
+    let mut errors = Errors::default();
     for (position, count) in units.iter_mut().enumerate() {
         if v.form().contains_key(&format!("units{position}")) {
             let read = form::count(v, v.form_value(&format!("units{position}")), 0..=*count);

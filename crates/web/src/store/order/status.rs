@@ -18,7 +18,8 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
     // Level 1 does not record whether a timer set the status, but a tracking number came from staff.
     let is_unknown = order.number.is_none()
         && (order.status == OrderStatus::Delivered || order.tracking_no.is_none());
-    let (has_parcel, is_assumed) = (has_parcel(order), order.status_assumed || is_unknown);
+    let has_parcel = has_parcel(order);
+    let is_assumed = order.status_assumed || is_unknown;
     match order.status {
         OrderStatus::PaymentPending if is_confirming(order) => text!(v, "order-status-confirming"),
         OrderStatus::PaymentPending if order.address_required => {

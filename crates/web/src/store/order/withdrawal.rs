@@ -105,7 +105,8 @@ async fn statement<'v>(
     let user = v.send(op::get_me().local()).await?;
     let known = user.name.or_else(|| Some(order.address.as_ref()?.recipient.clone()));
     let name = v.form().get("name").cloned().or(known).unwrap_or_default();
-    let (all, is_unpaid) = (units_of(order), order.status == OrderStatus::PaymentPending);
+    let all = units_of(order);
+    let is_unpaid = order.status == OrderStatus::PaymentPending;
     Ok(move |problem: Option<&Problem>| {
         let content = html! {
             form method="post" action=(path(order)) {

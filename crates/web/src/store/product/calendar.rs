@@ -15,7 +15,8 @@ const LINE_BYTES_MAX: usize = 75;
 /// The file. After a change of the sale, importing it again updates the event.
 pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
-    let (title, shop) = (&sale.title, &v.shop.name);
+    let title = &sale.title;
+    let shop = &v.shop.name;
     let (summary, advice) = if sale.opening.is_draw() {
         let summary = text!(v, "calendar-draw-summary", title = title, shop = shop);
         (summary, text!(v, "calendar-draw-description"))

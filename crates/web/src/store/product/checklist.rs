@@ -46,7 +46,8 @@ pub(super) fn section(
     offer: &Offer<'_>,
     buyer: Option<&Buyer>,
 ) -> Markup {
-    let (page, chosen) = (url::page_of(offer.id), offer.chosen());
+    let page = url::page_of(offer.id);
+    let chosen = offer.chosen();
     let ready = |variant: Option<&str>| ready_url(v, offer, variant);
     let account =
         |variant: Option<&str>| format!("/account?next={}#address", url::encode(&ready(variant)));

@@ -49,7 +49,8 @@ pub(super) fn section(
     offer: &Offer<'_>,
     country: &str,
 ) -> Markup {
-    let (shop, price) = (&v.shop.details, offer.price());
+    let shop = &v.shop.details;
+    let price = offer.price();
     let fee = shop.shipping_fee(country, price).filter(|_| !product.no_shipping);
     let limit = offer.sale.map(|sale| sale.per_customer_limit);
     let has_others = shop.shipping.iter().flat_map(|rule| &rule.countries).any(|it| it != country);

@@ -52,8 +52,8 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
 pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
-    let (text, called_off) =
-        (|it| is_live.then(|| state_text(v, &it)), text!(v, "sale-called-off"));
+    let text = |it| is_live.then(|| state_text(v, &it));
+    let called_off = text!(v, "sale-called-off");
     html! {
         span.state.{ "is-" (shown) } data-open=[text(SaleState::Open)] data-sold_out=[text(SaleState::SoldOut)]
             data-paused=[text(SaleState::Paused)] data-closed=[text(SaleState::Closed)]

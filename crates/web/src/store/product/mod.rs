@@ -133,7 +133,8 @@ async fn sale_page_choosing(
     choice: Option<&str>,
 ) -> Result<Page, PageError> {
     let offer = Offer::of_sale(sale).choosing(choice).with_admission(v).await?;
-    let (is_early, is_draw) = (sale.state == SaleState::Scheduled, sale.opening.is_draw());
+    let is_early = sale.state == SaleState::Scheduled;
+    let is_draw = sale.opening.is_draw();
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));

@@ -75,7 +75,8 @@ impl Entry {
 
 /// What a verifier needs, and nothing about the buyer. `None` unless it is in a draw.
 pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> {
-    let (id, draw) = (&entry.id, entry.draw.as_ref()?);
+    let id = &entry.id;
+    let draw = entry.draw.as_ref()?;
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 

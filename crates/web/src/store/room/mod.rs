@@ -146,7 +146,8 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
 /// is refused, tries to re-enter the original draw, with the same Merkle leaf as before; the entry
 /// is lost if that fails too. Resubmitting the form finishes an interrupted move.
 pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let (entry, target) = (Entry::current(v, id).await?, buy::target(v)?);
+    let entry = Entry::current(v, id).await?;
+    let target = buy::target(v)?;
     let id = &entry.body.id;
     let back = |notice: &str| Ok(Page::Redirect(format!("{}{notice}", url::place(id))));
     if target == entry.line {

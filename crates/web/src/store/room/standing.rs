@@ -40,7 +40,8 @@ pub(super) fn in_line(
     line: &WaitlistBody,
     per_second: Option<u32>,
 ) -> Markup {
-    let (body, has_draw) = (&entry.body, entry.sale.opening.is_draw());
+    let body = &entry.body;
+    let has_draw = entry.sale.opening.is_draw();
     // Without a draw, a position that is not exact is a lower bound.
     let position = body.position.filter(|_| body.position_exact || has_draw);
     let ahead = position.unwrap_or_else(|| line.waiting.saturating_sub(1));
@@ -87,7 +88,8 @@ pub(super) fn in_line(
 /// Renders how many units are left, as far as the sale discloses it: a number, a rough level, or a
 /// note that it is hidden.
 fn units(v: &Visit, stock: &StockBody) -> Markup {
-    let (plenty, low) = (text!(v, "stock-in-stock"), text!(v, "stock-almost-gone"));
+    let plenty = text!(v, "stock-in-stock");
+    let low = text!(v, "stock-almost-gone");
     let unknown = text!(v, "room-units-hidden");
     html! {
         div {

@@ -98,7 +98,8 @@ pub(super) async fn view(
 /// Renders the forms that a draw entrant has before the opening: to switch variants, if possible,
 /// and to leave the draw.
 fn early_steps(v: &Visit, entry: &Entry) -> Markup {
-    let (page, variants) = (url::place(&entry.body.id), &entry.sale.variants);
+    let page = url::place(&entry.body.id);
+    let variants = &entry.sale.variants;
     html! {
         @if entry.can_change() {
             details {

@@ -143,7 +143,9 @@ impl Cluster {
         let mut lines: Vec<String> = Vec::new();
         let mut nodes = Vec::new();
         for (at, address) in addresses.iter().enumerate() {
-            let (name, api, peer) = (format!("n{}", at + 1), address.api, address.peer);
+            let name = format!("n{}", at + 1);
+            let api = address.api;
+            let peer = address.peer;
             let line = format!("  {{ name = \"{name}\", api = \"{api}\", peer = \"{peer}\" }},\n");
             let is_founder = at < parts.founders;
             let config =
@@ -215,7 +217,8 @@ impl Cluster {
     /// Runs one command of the product on the files of a stopped node; returns its output.
     pub fn run_on(&self, at: usize, arguments: &[&str]) -> anyhow::Result<String> {
         let Node { config, name, data_dir, .. } = self.node(at)?;
-        let (config, data_dir) = (config.to_string_lossy(), data_dir.to_string_lossy());
+        let config = config.to_string_lossy();
+        let data_dir = data_dir.to_string_lossy();
         let node = ["--config", &config, "--node", name, "--data-dir", &data_dir];
         self.run(&[arguments, &node].concat())
     }

@@ -292,8 +292,10 @@ impl Shared {
             pairs.push(Arc::downgrade(&pair));
         }
         self.journal.write(&json!({"event": "open", "link": self.name}));
-        let (outward, homeward) = (Arc::clone(self), Arc::clone(self));
-        let (first, second) = (Arc::clone(&pair), pair);
+        let outward = Arc::clone(self);
+        let homeward = Arc::clone(self);
+        let first = Arc::clone(&pair);
+        let second = pair;
         // If a thread cannot be started, its end is dropped and the connection closes.
         let started = [
             thread::Builder::new().spawn(move || {
@@ -329,7 +331,9 @@ fn pump(lane: &Lane, pair: &Pair, mut from: &TcpStream, mut to: &TcpStream) {
     // Peeks before reading: with unread bytes, closing sends a reset.
     while matches!(from.peek(&mut [0]), Ok(1..)) {
         let rules = lane.wait_until(|rules| rules.cut.is_some() || !rules.is_stalled());
-        let (cut, shape, closed) = (rules.cut, rules.shape, rules.closed);
+        let cut = rules.cut;
+        let shape = rules.shape;
+        let closed = rules.closed;
         drop(rules);
         if closed {
             break;

@@ -35,7 +35,8 @@ impl Wan {
     pub fn new(nodes: usize) -> anyhow::Result<Self> {
         let hosts = Netns::new(nodes)?;
         let socket = UdpSocket::bind((hosts.bridge_address(), 0))?;
-        let (remote, port) = (socket.local_addr()?.ip(), socket.local_addr()?.port());
+        let remote = socket.local_addr()?.ip();
+        let port = socket.local_addr()?.port();
         let addresses: Vec<_> = hosts.addresses().iter().map(|it| it.peer.ip()).collect();
         for at in 0..nodes {
             // The relay must see single packets, as on a wire. It gets them before anything has filled

@@ -107,7 +107,8 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
     let aims = !request.steps.is_empty() && request.nemesis == Nemesis::Kill;
     let mut able: Vec<(Nemesis, Vec<&'static str>)> = Vec::new();
     for &kind in kinds {
-        let (mut can, network) = (Vec::new(), request.capabilities.network);
+        let mut can = Vec::new();
+        let network = request.capabilities.network;
         for mode in if aims { request.steps.to_vec() } else { modes(kind, request.nodes, network) }
         {
             match request.capabilities.lacks(kind, mode, in_chaos) {

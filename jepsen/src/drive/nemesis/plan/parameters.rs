@@ -129,7 +129,8 @@ pub(super) fn draw_fault(
             let name = points.get(point).copied().unwrap_or_default();
             let action =
                 if mode == "panic" { FailpointAction::Panic } else { FailpointAction::Sleep };
-            let (name, ms) = (name.to_owned(), seed.between(50, 1_500));
+            let name = name.to_owned();
+            let ms = seed.between(50, 1_500);
             let target = if request.pays { Target::Leader } else { Target::One };
             (target, (4_500, 5_500), Fault::Failpoint { name, action, ms })
         }

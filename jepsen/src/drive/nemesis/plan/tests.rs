@@ -40,7 +40,9 @@ fn request(nemesis: Nemesis, seconds: u64, seed: u64) -> PlanRequest {
         small_disks: true,
         ..Capabilities::default()
     };
-    let (advances, pays, seed) = (false, false, Seed::new(seed));
+    let advances = false;
+    let pays = false;
+    let seed = Seed::new(seed);
     PlanRequest { nemesis, advances, pays, steps: &[], seconds, nodes: 3, capabilities, seed }
 }
 

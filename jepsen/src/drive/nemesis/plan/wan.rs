@@ -12,7 +12,8 @@ const HEALED_MS: u64 = 3_000;
 /// Plans the single fault of a wide-area run. If the run cannot have it, the plan lists the missing
 /// requirements instead.
 pub(super) fn plan(request: &PlanRequest) -> DrawnPlan {
-    let (nemesis, mut drawn) = (request.nemesis, DrawnPlan::default());
+    let nemesis = request.nemesis;
+    let mut drawn = DrawnPlan::default();
     let name = nemesis.name();
     drawn
         .missing

@@ -68,7 +68,8 @@ impl Registration {
 
     /// Somebody who types the right code.
     pub(super) fn careful(context: &mut ScenarioContext) -> Self {
-        let (code, token) = (String::new(), String::new());
+        let code = String::new();
+        let token = String::new();
         let person = context.person();
         Self {
             person,

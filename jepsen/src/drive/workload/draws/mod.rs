@@ -126,9 +126,12 @@ impl Draws {
         client: usize,
         now: Duration,
     ) -> Option<(Invocation, Pending)> {
-        let (key, buyer) = (state.keys.next(), state.buyers.get_mut(client)?);
-        let (claims, seed) = (&mut buyer.memory, &mut buyer.seed);
-        let (staff, has_outcomes) = (&state.config.staff, self.staff.has_outcomes());
+        let key = state.keys.next();
+        let buyer = state.buyers.get_mut(client)?;
+        let claims = &mut buyer.memory;
+        let seed = &mut buyer.seed;
+        let staff = &state.config.staff;
+        let has_outcomes = self.staff.has_outcomes();
         if let Some((sale, revision)) = self.unlisted.pop() {
             return Some((outcome::places(&sale, revision), Pending::Read));
         }
@@ -167,7 +170,8 @@ impl Draws {
         while claims.len() >= CLAIMS_MAX {
             buyer.customers.put_back(seed, claims.remove(0).customer);
         }
-        let (customer, sale) = (buyer.customers.take(seed)?, sale.id.clone());
+        let customer = buyer.customers.take(seed)?;
+        let sale = sale.id.clone();
         let ask = if enters { draw::enter } else { invocation::order };
         let invocation = ask(&customer, &key, &sale, quantity(seed));
         Some((invocation, Pending::Get(Claim::new(customer, sale, seed))))
@@ -301,7 +305,8 @@ impl SaleWorkload for Draws {
             return if self.staff.is_done() { Step::Done } else { Step::Wait(IDLE) };
         };
         let ask = if read.is_drawn { draw::leaves } else { draw::read };
-        let (invocation, at) = (ask(&read.sale), Route::Node(read.node));
+        let invocation = ask(&read.sale);
+        let at = Route::Node(read.node);
         state.in_flight.begin(client, (invocation, Pending::FinalRead(read)), RetryPolicy::Once, at)
     }
 

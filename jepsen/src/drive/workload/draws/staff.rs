@@ -73,7 +73,8 @@ enum Asking {
 
 impl Default for Staff {
     fn default() -> Self {
-        let (asking, due) = (InFlight::new(1), Duration::ZERO);
+        let asking = InFlight::new(1);
+        let due = Duration::ZERO;
         Self {
             asking,
             due,

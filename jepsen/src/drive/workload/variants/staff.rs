@@ -45,7 +45,8 @@ impl Catalogue {
         if !may_begin || !self.current.is_empty() {
             return Step::Wait(IDLE);
         }
-        let (staff, key) = (&state.config.staff, state.keys.next());
+        let staff = &state.config.staff;
+        let key = state.keys.next();
         let begun = match &self.parent {
             None => (variants::parent(staff, &key), Making::Parent),
             Some(parent) if self.sizes.len() < SIZES => {

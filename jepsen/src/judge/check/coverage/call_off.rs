@@ -21,8 +21,10 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     let orders = || evidence.effects.orders.values().filter(|it| it.pool == *sale);
     let rows = evidence.dumps.iter().flat_map(|dump| &dump.waiting).filter(|it| it.pool == *sale);
     let places: BTreeSet<_> = rows.map(|it| &it.entry).collect();
-    let (paid, places) = (orders().filter(|it| it.captured > 0).count(), places.len());
-    let (unpaid, all) = (orders().count() - paid, people(evidence, sale)[0].len());
+    let paid = orders().filter(|it| it.captured > 0).count();
+    let places = places.len();
+    let unpaid = orders().count() - paid;
+    let all = people(evidence, sale)[0].len();
     floor("paid orders that were called off", paid as u64, STEP + 1, finding);
     floor("unpaid orders that were called off", unpaid as u64, STEP + 1, finding);
     floor("places that were called off", places as u64, STEP / 2, finding);

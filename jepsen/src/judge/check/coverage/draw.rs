@@ -16,7 +16,9 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     if evidence.metadata.workload != "draw" {
         return;
     }
-    let (mut early, mut again, mut late) = (BTreeSet::new(), 0, 0);
+    let mut early = BTreeSet::new();
+    let mut again = 0;
+    let mut late = 0;
     for attempt in evidence.history.attempts.iter().filter(|attempt| attempt.f == ENTER) {
         let End::Ok { value, replayed: false, .. } = &attempt.end else { continue };
         match value["id"].as_str() {
@@ -80,14 +82,16 @@ fn outcomes(evidence: &Evidence, won: &BTreeSet<&str>, finding: &mut Finding) {
         let reads: BTreeSet<_> = reads.map(|it| (&it.pool, &it.node)).collect();
         floor(&format!("{what} read at the end"), reads.len() as u64, wanted, finding);
     }
-    let (outcomes, removed) = (outcomes.len(), removed.len());
+    let outcomes = outcomes.len();
+    let removed = removed.len();
     finding.note(format!("{outcomes} outcomes were read, with {removed} removed winners"));
 }
 
 /// A draw had entries before the first restart, and was still collecting after the finalization.
 fn lasting(evidence: &Evidence, finding: &mut Finding) {
     let time = |f: &str| evidence.history.faults.iter().find(|it| it.f == f).map(|it| it.t);
-    let (began, finalized) = (time("upgrade").unwrap_or(0), time(FINALIZED).unwrap_or(u64::MAX));
+    let began = time("upgrade").unwrap_or(0);
+    let finalized = time(FINALIZED).unwrap_or(u64::MAX);
     let attempts = || evidence.history.attempts.iter();
     let is_collecting = |it: &&Attempt| {
         it.f == DRAW && matches!(&it.end, End::Ok { value, .. } if value["state"] == "collecting")
@@ -102,7 +106,8 @@ fn lasting(evidence: &Evidence, finding: &mut Finding) {
     floor("entries that were collected through the upgrade", before.len() as u64, 1, finding);
     if let Some(first) = before.first() {
         let own = || lots().filter(|it| it.pool == first.pool);
-        let (before, after) = (before.len(), own().filter(|it| it.called >= finalized).count());
+        let before = before.len();
+        let after = own().filter(|it| it.called >= finalized).count();
         let during = own().count().saturating_sub(before + after);
         finding.note(format!(
             "one draw took {before} entries before the upgrade, {during} during it, {after} after it"

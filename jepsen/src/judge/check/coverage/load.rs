@@ -227,7 +227,8 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
         + accounts.len()) as u64;
     finding.checked = all;
     let wanted = |per_ten_seconds| wanted(evidence, evidence.metadata.seconds, per_ten_seconds);
-    let (mut least, mut edges) = (wanted(floors.decided), wanted(floors.sold_out));
+    let mut least = wanted(floors.decided);
+    let mut edges = wanted(floors.sold_out);
     if gates(evidence) {
         least = least.max(evidence.metadata.seconds * GATE_DECIDED_PER_MINUTE / 60);
         edges = edges.max(evidence.metadata.seconds * GATE_SOLD_OUT_PER_MINUTE / 60);
@@ -245,8 +246,8 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
 }
 
 fn gates(evidence: &Evidence) -> bool {
-    let (workload, nemesis) =
-        (evidence.metadata.workload.as_str(), evidence.metadata.nemesis.as_str());
+    let workload = evidence.metadata.workload.as_str();
+    let nemesis = evidence.metadata.nemesis.as_str();
     GATE_WORKLOADS.contains(&workload)
         && GATE_NEMESES.contains(&nemesis)
         && !is_debug_build(evidence)

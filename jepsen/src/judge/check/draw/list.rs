@@ -16,7 +16,8 @@ pub(super) fn check(id: &str, sale: &Record<'_>, finding: &mut Finding) -> Optio
     for read in &sale.reads {
         finding.count();
         if let Some(what) = contradiction(read, drawn) {
-            let (here, there) = (read.revision, drawn.revision);
+            let here = read.revision;
+            let there = drawn.revision;
             let note = format!("{id} shows another {what} at revision {here} than at {there}");
             finding.wrong_at(read.attempt.called, note);
         }
@@ -61,7 +62,8 @@ pub(super) fn bytes(text: &str) -> Vec<u8> {
 
 /// In what a read does not fit the one that shows the draw.
 fn contradiction(read: &Seen<'_, Draw>, drawn: &Seen<'_, Draw>) -> Option<&'static str> {
-    let (this, that) = (&read.value, &drawn.value);
+    let this = &read.value;
+    let that = &drawn.value;
     let randomness = that.randomness.as_ref().filter(|_| this.state == State::Drawn);
     let is_frozen = this.state != State::Collecting;
     let differences = [

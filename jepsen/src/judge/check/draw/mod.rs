@@ -19,7 +19,8 @@ use crate::record::draw::State;
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("draw");
     let (taken, _) = effects::taken(&evidence.operations, &evidence.variants, &evidence.effects);
-    let (holds, sold_out) = (Holds::of(evidence), outcome::sold_out(&evidence.history));
+    let holds = Holds::of(evidence);
+    let sold_out = outcome::sold_out(&evidence.history);
     for (id, sale) in &record::sales(&evidence.history) {
         match (list::check(id, sale, &mut finding), taken.get(*id)) {
             (Some(places), Some(units)) if !evidence.dumps.is_empty() => {
@@ -40,7 +41,8 @@ pub(super) struct Lines<'a>(BTreeMap<&'a str, (Option<u64>, Vec<Stay<'a>>)>);
 
 impl<'a> Lines<'a> {
     pub(super) fn of(evidence: &'a Evidence) -> Self {
-        let (sales, holds) = (record::sales(&evidence.history).into_iter(), Holds::of(evidence));
+        let sales = record::sales(&evidence.history).into_iter();
+        let holds = Holds::of(evidence);
         let lines = sales.map(|(id, sale)| {
             (id, (sale.first(State::Drawn), turns::stays(id, &sale, evidence, &holds)))
         });

@@ -114,7 +114,8 @@ pub(super) fn check(
     let promoted: BTreeMap<&str, &Stay<'_>> = promoted.collect();
     for order in &orders {
         finding.count();
-        let (name, revision) = (&order.id, order.revision);
+        let name = &order.id;
+        let revision = order.revision;
         if revision <= undrawn {
             finding
                 .wrong(format!("{id}: {name} was placed at revision {revision}, before the draw"));

@@ -341,7 +341,8 @@ fn concurrent<C, A>(spans: &[Span<C, A>]) -> usize {
         }
     }
     edges.sort_unstable();
-    let (mut open, mut most) = (0_usize, 0);
+    let mut open = 0_usize;
+    let mut most = 0;
     for (_, ends) in edges {
         open = if ends { open - 1 } else { open + 1 };
         most = most.max(open);
@@ -409,7 +410,8 @@ mod tests {
     #[test]
     fn what_a_search_costs_is_counted() {
         let judged = |spans: Vec<Result<Spans<Model>, &'static str>>| {
-            let (mut effort, mut finding) = (Effort::default(), Finding::new("wgl"));
+            let mut effort = Effort::default();
+            let mut finding = Finding::new("wgl");
             let objects = ["prd_1", "prd_2", "prd_3"].into_iter().zip(spans).collect();
             judge(objects, &mut effort, &mut finding);
             (effort, finding)
@@ -428,7 +430,8 @@ mod tests {
             (1, STEPS_ALL),
             "nothing is left to search with"
         );
-        let (mut one, mut two) = (puzzle("prd_1"), puzzle("prd_2"));
+        let mut one = puzzle("prd_1");
+        let mut two = puzzle("prd_2");
         (one[0].call.revision, two[0].call.revision) = (Some(999), Some(999));
         let (effort, finding) = judged(vec![Ok(one), Ok(two)]);
         assert_eq!((finding.checked, effort.by_revision, effort.given_up), (0, 0, 2));
@@ -459,7 +462,8 @@ mod tests {
         shop.step("", None, &call, &stock::Answer::Sale { sale: "sal_1".into() });
         assert_eq!(shop.show("sal_1"), "available 3, held 0, sold 0");
         assert_eq!(Model::default().show("prd_1"), "no such product");
-        let (object, spans) = (Object::<Model>::new("prd_1"), life());
+        let object = Object::<Model>::new("prd_1");
+        let spans = life();
         let made = object.step(&object.start(), &spans[0].call, spans[0].answer.as_ref());
         assert_eq!(made.unwrap().show("prd_1"), "price 5, version 1");
     }

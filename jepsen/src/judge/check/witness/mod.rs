@@ -209,7 +209,8 @@ mod tests {
         rev: u64,
         (called, at): (u64, u64),
     ) -> Operation<C, A> {
-        let (pool, ended) = (Some(pool.to_owned()), Ended::Decided { at, rev, answer });
+        let pool = Some(pool.to_owned());
+        let ended = Ended::Decided { at, rev, answer };
         Operation { pool, key: None, call, called, ended, early: false, local: false }
     }
 

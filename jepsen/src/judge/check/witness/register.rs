@@ -23,7 +23,8 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
                 finding.wrong(format!("{node} has lost {product}"));
                 continue;
             };
-            let (shown, value) = ((row.price, row.version), (price, version));
+            let shown = (row.price, row.version);
+            let value = (price, version);
             if value != shown {
                 finding.wrong(format!(
                     "{node} shows {product} with price and version {shown:?}, not {value:?}"

@@ -326,8 +326,9 @@ impl Model {
         let Some(order) = self.orders.get_mut(id) else { return };
         let (Some(from), to) = (holds(order.status), holds(status)) else { return };
         order.status = status;
-        let (sale, customer, quantity) =
-            (order.sale.clone(), order.customer.clone(), order.quantity);
+        let sale = order.sale.clone();
+        let customer = order.customer.clone();
+        let quantity = order.quantity;
         if let Some(pending) = self.pending.get_mut(&customer) {
             pending.remove(id);
         }

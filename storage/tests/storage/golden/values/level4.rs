@@ -16,7 +16,9 @@ use firstcome_domain::settings::row::SettingsExtra;
 use super::*;
 
 pub(crate) fn contents() -> Vec<Content> {
-    let (to, subject, text) = (Audience::CalledOff, "Late".into(), "Sorry".into());
+    let to = Audience::CalledOff;
+    let subject = "Late".into();
+    let text = "Sorry".into();
     vec![
         Content::Stopped { to, subject, text },
         Content::RefundRetry,
@@ -124,8 +126,10 @@ fn add_orders(all: &mut Values) {
 
 /// Adds the golden values for orders that are paid in the other shop.
 fn add_other_shop(all: &mut Values) {
-    let (state, reference) = (LinkState::Closed, "238".into());
-    let (number, shop) = (Some("W239".into()), Some("shop.example".into()));
+    let state = LinkState::Closed;
+    let reference = "238".into();
+    let number = Some("W239".into());
+    let shop = Some("shop.example".into());
     let link = PaymentLink {
         phase: Phase::Closed(Millis::new(240)),
         seen: Some(ExternalOrderState { state, reference, number, total: Some(241), shop }),
@@ -145,7 +149,8 @@ fn add_other_shop(all: &mut Values) {
         origin: Some(ORDER),
     }));
     add(all, "orders.external", &order);
-    let (is_checkout_external, adds_external_tax) = (true, true);
+    let is_checkout_external = true;
+    let adds_external_tax = true;
     let settings = SettingsExtra { is_checkout_external, adds_external_tax, ..Default::default() };
     add(all, "settings_extra.external", &settings);
 }

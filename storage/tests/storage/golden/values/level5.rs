@@ -25,7 +25,8 @@ use super::*;
 
 /// Adds the golden value of an order that was compared with the other shop.
 fn add_compared_order(all: &mut Values) {
-    let (state, reference) = (LinkState::OnHold, "290".into());
+    let state = LinkState::OnHold;
+    let reference = "290".into();
     let seen = ExternalOrderState { state, reference, number: None, total: Some(291), shop: None };
     let links =
         vec![PaymentLink { phase: Phase::Releasing, seen: Some(seen), ..PaymentLink::default() }];
@@ -96,7 +97,8 @@ fn add_order_desk(all: &mut Values) {
         reference: Some("A".into()),
         status,
     };
-    let (transfers, mut order) = (statuses.map(transfer).to_vec(), order());
+    let transfers = statuses.map(transfer).to_vec();
+    let mut order = order();
     let balance =
         Balance { transfers, deposit: 316, captures: vec![317], waived: 318, carried_over: 319 };
     order.payment.extra.balance = Some(Box::new(balance));
@@ -147,8 +149,9 @@ pub(crate) fn order_events() -> Vec<OrderEvent> {
 }
 
 pub(crate) fn events() -> Vec<Event> {
-    let (payment, refund, what) =
-        (ORDER.payment(), RefundId::new(331), PaymentEvent::RefundChanged);
+    let payment = ORDER.payment();
+    let refund = RefundId::new(331);
+    let what = PaymentEvent::RefundChanged;
     vec![
         Event::Refund { payment, refund, what, amount: 332, code: Some("lost".to_owned()) },
         Event::CarriedOver { from: ORDER, to: OrderId::new(333), amount: 334 },

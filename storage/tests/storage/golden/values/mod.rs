@@ -330,7 +330,8 @@ fn keyring() -> Keyring {
         since: Millis::new(23),
         nodes: vec![1, 300],
     };
-    let (known, active) = (MasterState::Known, MasterState::Active);
+    let known = MasterState::Known;
+    let active = MasterState::Active;
     let versions =
         vec![version(1, MasterState::Retired), version(3, active), version(70_000, known)];
     let kept = |key| KeyringEntry { key, state: KeyState::Next, until: Some(Millis::new(24)) };
@@ -561,7 +562,8 @@ pub(super) fn all(level: Level) -> Values {
     add_row(all, &order());
     add_row(all, &Usage { sale: SALE, customer: USER, used: 2, holding: Some(ORDER), row: row() });
     add_row(all, &journal());
-    let (receipts, facts_until) = (Revision::new(300), Revision::new(70_001));
+    let receipts = Revision::new(300);
+    let facts_until = Revision::new(70_001);
     add_row(all, &Retention { receipts, events: facts_until, row: row() });
     add_row(all, &FeatureLevel { level: 2, release: "0.2.0".into(), row: row() });
     add_row(all, &user());

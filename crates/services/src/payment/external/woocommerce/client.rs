@@ -160,7 +160,8 @@ impl Client {
     ) -> Result<Response, CallError> {
         let target = self.target(route, query, self.has_plain_permalinks.load(Ordering::Relaxed));
         let request = Outgoing::post(ENDPOINT, &target, Content::Json(body));
-        let (reply, notes) = (self.http.send(permit, request).await?, &self.http.notes);
+        let reply = self.http.send(permit, request).await?;
+        let notes = &self.http.notes;
         let is_api = json_in(&reply.body).is_some_and(|it| it["code"].is_string());
         let (code, kind) = match reply.status.as_u16() {
             // A firewall may object to one buyer's address alone, so this does not stop other calls at once.
@@ -218,7 +219,8 @@ impl Client {
     /// Builds the path and query for an API route. `is_plain` selects `?rest_route=` over
     /// `/wp-json`.
     fn target(&self, route: &str, query: &[(&str, &str)], is_plain: bool) -> String {
-        let (root, route) = (&self.root, format!("/wc/v3{route}"));
+        let root = &self.root;
+        let route = format!("/wc/v3{route}");
         let mut pairs = form_urlencoded::Serializer::new(String::new());
         if is_plain {
             format!(
@@ -237,7 +239,8 @@ impl Client {
     /// a refused key for a 401 or 403, or else an unreadable reply, which the next readable one
     /// clears.
     fn response(&self, permit: &Permit<'_>, reply: &Reply) -> Result<Response, CallError> {
-        let (status, notes) = (reply.status, &self.http.notes);
+        let status = reply.status;
+        let notes = &self.http.notes;
         if status.is_server_error() {
             return Err(reply.failure());
         }

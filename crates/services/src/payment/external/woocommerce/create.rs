@@ -155,7 +155,8 @@ impl WooCommerce {
     async fn address(&self, permit: &Permit<'_>, it: &DeliveryAddress) -> Value {
         let (first, last) = it.recipient.rsplit_once(' ').unwrap_or((&it.recipient, ""));
         let text = |field: &Option<String>| field.clone().unwrap_or_default();
-        let (country, region) = (text(&it.country), text(&it.region));
+        let country = text(&it.country);
+        let region = text(&it.region);
         let state = self.state_code(permit, &country, &region).await.unwrap_or(region);
         json!({
             "first_name": first, "last_name": last, "phone": it.phone,

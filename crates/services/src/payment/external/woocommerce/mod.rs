@@ -74,9 +74,10 @@ impl WooCommerce {
         if found.has_unclear_status() {
             self.client.http.notes.failed(STATUS, &found.status);
         }
-        let (state, total) = (found.state(link.phase.is_flagged()), found.total_in(order.currency));
-        let (reference, attempt) =
-            (found.id.to_string(), found.attempt().filter(|_| !link.phase.is_flagged()));
+        let state = found.state(link.phase.is_flagged());
+        let total = found.total_in(order.currency);
+        let reference = found.id.to_string();
+        let attempt = found.attempt().filter(|_| !link.phase.is_flagged());
         let number = found.number.or_else(|| Some(reference.clone()));
         Ok(Answer {
             seen: ExternalOrderState { state, reference, number, total, shop: None },
@@ -168,7 +169,9 @@ impl WooCommerce {
     /// Creates the `WooCommerce` order of a payment link. If the shop is too old to store our
     /// marker, cancels the order again and fails.
     async fn open(&self, request: &LinkRequest<'_>) -> Result<WooOrder, CallError> {
-        let (permit, marker, cart) = (request.permit, marker(request), Cart::of(request.order));
+        let permit = request.permit;
+        let marker = marker(request);
+        let cart = Cart::of(request.order);
         let made = self.create(permit, &marker, (&cart, &request.buyer)).await?;
         if made.created_via != marker {
             self.set_status(permit, made.id, "cancelled").await?;

@@ -74,12 +74,15 @@ async fn poll_changes(
     permit: &Permit<'_>,
     since: i64,
 ) -> Result<i64, CallError> {
-    let (began, mut newest, mut first_open) = (now_ms(), since, i64::MAX);
+    let began = now_ms();
+    let mut newest = since;
+    let mut first_open = i64::MAX;
     let after = rfc3339::format(Millis::new(since));
     let after = after.get(.."2027-01-01T00:00:00".len()).unwrap_or_default();
     let statuses = statuses_to_name(shop, permit).await;
     for page in 1_u32.. {
-        let (per_page, page) = (PAGE_ORDERS.to_string(), page.to_string());
+        let per_page = PAGE_ORDERS.to_string();
+        let page = page.to_string();
         // Sorting by id keeps an order that changes during paging from pushing another onto a page that was
         // read already.
         let query = [
@@ -149,8 +152,8 @@ fn compare(node: &Node, theirs: &WooOrder) -> Comparison {
         return Comparison::Duplicate;
     }
     let theirs = theirs.clone().without_failed_capture(&order, &link);
-    let (state, total) =
-        (state_at(node, theirs.state(link.phase.is_flagged())), theirs.total_in(order.currency));
+    let state = state_at(node, theirs.state(link.phase.is_flagged()));
+    let total = theirs.total_in(order.currency);
     let attempt = attempt_at(node, theirs.attempt());
     let is_held = state == LinkState::OnHold && link.phase == Phase::Offered;
     let has_same_total =
@@ -194,7 +197,8 @@ async fn retire(
 /// value names no link of ours.
 fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, u32, PaymentLink)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
-    let (mut id, number) = (payment.parse::<PaymentId>().ok()?.order(), number.parse().ok()?);
+    let mut id = payment.parse::<PaymentId>().ok()?.order();
+    let number = number.parse().ok()?;
     loop {
         let order = node.read(|rows| rows.get::<Order>(id)).ok()??;
         let link = order.payment.extra.external.as_ref()?.link(number)?.clone();

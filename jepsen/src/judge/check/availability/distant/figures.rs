@@ -47,7 +47,8 @@ fn pauses(timeline: &Timeline<'_>) -> String {
 fn longest_pause<'p>(purchases: impl Iterator<Item = &'p Request<'p>>) -> Duration {
     let mut purchases: Vec<_> = purchases.collect();
     purchases.sort_by_key(|it| it.to);
-    let (mut longest, mut last_success) = (Duration::ZERO, Duration::ZERO);
+    let mut longest = Duration::ZERO;
+    let mut last_success = Duration::ZERO;
     for purchase in &purchases {
         let open = purchases.iter().skip_while(|it| it.to <= last_success);
         let first_try = open.map(|it| it.from).min().unwrap_or(purchase.from);

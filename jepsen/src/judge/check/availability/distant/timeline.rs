@@ -121,7 +121,8 @@ impl<'e> Timeline<'e> {
         // A node that was not probed yet may be ready.
         let nodes = self.probes.iter().map(|(_, probe)| (&probe.node, true));
         let mut ready: BTreeMap<_, _> = nodes.collect();
-        let (mut outages, mut since) = (Vec::new(), None);
+        let mut outages = Vec::new();
+        let mut since = None;
         for (at, probe) in &self.probes {
             ready.insert(&probe.node, probe.ready);
             if ready.values().any(|ready| *ready) {
@@ -139,7 +140,8 @@ impl Fault {
     /// Finds the run's fault in the history, or returns `None` if none began. A fault that never
     /// ended lasts until `end`.
     fn of(evidence: &Evidence, end: Duration) -> Option<Self> {
-        let (history, nemesis) = (&evidence.history, &evidence.metadata.nemesis);
+        let history = &evidence.history;
+        let nemesis = &evidence.metadata.nemesis;
         let begin = history.phase(nemesis, "begin")?;
         let in_place = history.faults.iter().find(|it| it.f == format!("{nemesis}_begun"));
         Some(Self {

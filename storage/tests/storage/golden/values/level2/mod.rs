@@ -35,7 +35,8 @@ fn parent_sale() -> Sale {
 }
 
 fn image() -> Image {
-    let (format, created) = (ImageFormat::Webp, row().created);
+    let format = ImageFormat::Webp;
+    let created = row().created;
     Image { id: IMAGE, format, bytes: 70_000, width: 1600, height: 900, created }
 }
 
@@ -222,7 +223,8 @@ pub(crate) fn all(level: Level) -> Values {
     };
     add(all, "waitlist_entries.saved_address", &entry);
     add(all, "journal.node_events", &Journal { node_events: vec![1, 300], ..journal() });
-    let (counted, number) = (Vec::new(), Some((Revision::new(73), 300)));
+    let counted = Vec::new();
+    let number = Some((Revision::new(73), 300));
     let archived = ArchivedOrder { id: ORDER, customer: USER, file: 3, counted, number };
     add(all, "archived_orders.number", &archived);
     for (position, change) in order_notices().into_iter().enumerate() {
@@ -230,12 +232,15 @@ pub(crate) fn all(level: Level) -> Values {
         let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
         add(all, format!("effects.order_changed.{position}"), &mail);
     }
-    let (payment, provider) = (ORDER.payment(), Provider::Toss);
+    let payment = ORDER.payment();
+    let provider = Provider::Toss;
     for (name, call) in [
         ("effects.check", Call::Check { provider, news: Revision::new(60) }),
         ("effects.poll", Call::Poll { provider }),
     ] {
-        let (not_after, begun_at, provider) = (None, None, Some(provider));
+        let not_after = None;
+        let begun_at = None;
+        let provider = Some(provider);
         let call = PaymentCall { payment, call, not_after, begun_at, provider };
         add(all, name, &effect(Work::Payment(call)));
     }

@@ -10,7 +10,8 @@ use firstcome_domain::waitlist::pace::Pace;
 use super::*;
 
 pub(super) fn add_all(all: &mut Values) {
-    let (sale, entry) = (SALE, waitlist_entry().id);
+    let sale = SALE;
+    let entry = waitlist_entry().id;
     let lot = Lot { index: 300, salt: [1; 32], passed_at: Some(301) };
     let draw = Draw {
         sale,
