@@ -1,29 +1,40 @@
 //! Encoded commands: what a node proposes, what a log holds.
 
+use std::sync::LazyLock;
+
 use firstcome_domain::command::FeatureLevelRaise;
 use firstcome_domain::invariant::check;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Actor, Command, Millis, Role, UserId, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_storage::codec;
 use firstcome_testing::memory::Memory;
 
 use crate::{Reached, shop};
 
-/// A command, decoded, then decided in a small shop at each level: no sender is trusted, so whatever decodes
-/// has an outcome, and every invariant holds after it.
+/// The small shop at each feature level, because each level has rules of its own.
+static SHOPS: LazyLock<Vec<Memory>> = LazyLock::new(|| {
+    let mut memory = shop::memory();
+    let mut shops = vec![memory.clone()];
+    for to in Level::SECOND.0..=Level::KNOWN.0 {
+        let raise = FeatureLevelRaise { to, release: "0.2.0".to_owned() };
+        memory.step(&shop::by(shop::STAFF, Action::FeatureLevelRaise(raise)), Millis::new(0));
+        assert_eq!(memory.level(), Level(to));
+        shops.push(memory.clone());
+    }
+    shops
+});
+
+/// Decodes a command, and decides it in a small shop at each feature level. No sender is trusted, so any
+/// command that decodes must have an outcome, and every invariant must hold after it.
 pub fn command_bytes(data: &[u8]) -> Reached {
     let Ok(command) = codec::decode_command(data) else { return Reached::Refused };
     assert!(codec::is_known_command(data), "decoded, but a peer's would be turned away");
     let bytes = codec::encode_command(&command, Level::KNOWN);
     let again = codec::decode_command(&bytes).expect("what was encoded can be decoded");
     assert_eq!(again, command);
-    let mut raised = shop::memory();
-    let raise = FeatureLevelRaise { to: Level::SECOND.0, release: "0.2.0".to_owned() };
-    let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
-    raised.step(&shop::by(admin, Action::FeatureLevelRaise(raise)), Millis::new(0));
-    assert_eq!(raised.level(), Level::SECOND);
-    decide(&command, shop::memory());
-    decide(&command, raised);
+    for memory in SHOPS.iter() {
+        decide(&command, memory.clone());
+    }
     Reached::Accepted
 }
 
