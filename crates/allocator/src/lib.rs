@@ -8,14 +8,14 @@ use std::cell::Cell;
 use std::ffi::c_long;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use libmimalloc_sys::{mi_collect, mi_malloc, mi_option_set_default, mi_option_t, mi_realloc};
+use libmimalloc_sys::{
+    mi_collect, mi_malloc, mi_option_purge_delay, mi_option_set_default, mi_realloc,
+};
 use mimalloc::MiMalloc;
 
 /// `MI_MAX_ALIGN_SIZE`: like `malloc`, mimalloc aligns every block of at least this size to it.
 const NATURAL_ALIGN: usize = 16;
 
-/// `mi_option_purge_delay` in `mimalloc.h`, which the bindings leave out.
-const PURGE_DELAY: mi_option_t = 15;
 const PURGE_DELAY_MS: c_long = 10_000;
 const UNPURGED_BYTES_MAX: usize = 1 << 20;
 
@@ -104,7 +104,7 @@ unsafe impl GlobalAlloc for Allocator {
 #[expect(unsafe_code, reason = "mimalloc has no other way to set an option")]
 pub fn delay_purges() {
     // SAFETY: it checks the option's number and stores an integer; no pointer is involved.
-    unsafe { mi_option_set_default(PURGE_DELAY, PURGE_DELAY_MS) }
+    unsafe { mi_option_set_default(mi_option_purge_delay, PURGE_DELAY_MS) }
 }
 
 /// Returns freed memory to the kernel now.
@@ -146,12 +146,11 @@ mod tests {
         }
     }
 
-    /// Of the options near it, only the purge delay is 1000 by default.
     #[test]
     #[expect(unsafe_code, reason = "mimalloc has no other way to read an option")]
-    fn the_number_names_the_purge_delay() {
+    fn delaying_purges_raises_the_delay_from_one_second_to_ten() {
         // SAFETY: as above.
-        let delay = || unsafe { libmimalloc_sys::mi_option_get(PURGE_DELAY) };
+        let delay = || unsafe { libmimalloc_sys::mi_option_get(mi_option_purge_delay) };
         assert_eq!(delay(), 1_000);
         delay_purges();
         assert_eq!(delay(), PURGE_DELAY_MS);

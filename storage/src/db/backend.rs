@@ -13,7 +13,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use parking_lot::{RwLock, RwLockUpgradableReadGuard};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 
 use crate::db::yielding::yield_if_due;
 use crate::disk::DiskFile;
@@ -89,28 +89,28 @@ impl CoalescingBackend {
 impl StorageBackend for CoalescingBackend {
     /// Returns the file's length. Buffered writes cannot change it, because redb extends the file
     /// before it writes there.
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(self.file.len()?)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         if self.pending.read().overlaps(offset, out.len()) {
             self.flush()?;
         }
-        self.file.read_at(offset, out)
+        Ok(self.file.read_at(offset, out)?)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.flush()?;
-        self.file.set_len(len)
+        Ok(self.file.set_len(len)?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.flush()?;
-        self.file.sync()
+        Ok(self.file.sync()?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         yield_if_due();
         loop {
             let mut pending = self.pending.write();

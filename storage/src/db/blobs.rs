@@ -213,7 +213,7 @@ impl BlobFile {
             names_in(state).map_err(|error| redb_error(state_path, error))
         })?;
         self.change(db, |stored, names| {
-            for unused in names.extract_if(|name, _| !used.contains(name))? {
+            for unused in names.extract_if(.., |name, _| !used.contains(name))? {
                 stored.remove(unused?.0.value())?;
             }
             Ok(())

@@ -63,7 +63,7 @@ pub(crate) fn open(
     path: &Path,
     cache_bytes: usize,
 ) -> Result<Database, Error> {
-    if backend.len().map_err(|error| Error::io(path, error))? == 0 {
+    if backend.len().map_err(|error| Error::io(path, error.into()))? == 0 {
         return Err(Error::corrupt(path, "the file is empty"));
     }
     catch_corruption(path, || {
@@ -94,7 +94,7 @@ pub(crate) fn catch_corruption<T>(
 
 /// Reads the identity row; a file without one is damaged.
 pub(crate) fn identity(db: &Database, path: &Path) -> Result<FileIdentity, Error> {
-    use redb::ReadableDatabase;
+    use redb::{ReadableDatabase as _, ReadableTable as _};
     let read = || -> Result<Option<Vec<u8>>, redb::Error> {
         let table = match db.begin_read()?.open_table(IDENTITY) {
             Ok(table) => table,
@@ -129,11 +129,11 @@ pub(crate) fn redb_error(path: &Path, error: impl Into<redb::Error>) -> Error {
             detail: format!("redb file format {format}; this release needs a newer one"),
         },
         redb::Error::DatabaseAlreadyOpen => Error::InUse { path: path.to_owned() },
-        redb::Error::TableTypeMismatch { table, .. } => {
-            Error::corrupt(path, format!("table {table} has another type"))
+        redb::Error::TableTypeMismatch(mismatch) => {
+            Error::corrupt(path, format!("table {} has another type", mismatch.table()))
         }
         // Tables and types never change: damage.
-        error @ (redb::Error::TypeDefinitionChanged { .. }
+        error @ (redb::Error::TypeDefinitionChanged(_)
         | redb::Error::TableIsMultimap(_)
         | redb::Error::TableIsNotMultimap(_)) => Error::corrupt(path, error.to_string()),
         redb::Error::TableDoesNotExist(table) => {
@@ -147,22 +147,48 @@ pub(crate) fn redb_error(path: &Path, error: impl Into<redb::Error>) -> Error {
 mod tests {
     use super::*;
 
+    /// Has the name of our values' type, but a fixed width.
+    #[derive(Debug)]
+    struct OtherWidth;
+
+    impl redb::Value for OtherWidth {
+        type SelfType<'a> = ();
+        type AsBytes<'a> = &'a [u8];
+
+        fn fixed_width() -> Option<usize> {
+            Some(0)
+        }
+
+        fn from_bytes<'a>(_: &'a [u8])
+        where
+            Self: 'a,
+        {
+        }
+
+        fn as_bytes<'a, 'b: 'a>((): &'a ()) -> &'a [u8] {
+            &[]
+        }
+
+        fn type_name() -> redb::TypeName {
+            <&[u8] as redb::Value>::type_name()
+        }
+    }
+
     /// Story: a page that claims another type was taken for a failing disk (74) (found by
     /// simulation, seed 1185).
     #[test]
-    fn another_type_than_ours_is_damage() {
-        let name = || redb::TypeName::new("&[u8]");
-        let definition =
-            redb::Error::TypeDefinitionChanged { name: name(), alignment: 1, width: Some(0) };
-        let errors = [
-            definition,
-            redb::Error::TableIsMultimap("orders".to_owned()),
-            redb::Error::TableTypeMismatch {
-                table: "orders".to_owned(),
-                key: name(),
-                value: name(),
-            },
-        ];
+    fn a_table_of_another_type_is_reported_as_damage() {
+        use redb::{MultimapTableDefinition, TableDefinition};
+
+        let backend = redb::backends::InMemoryBackend::new();
+        let db = Builder::new().create_with_backend(backend).unwrap();
+        let txn = db.begin_write().unwrap();
+        txn.open_table(TableDefinition::<&[u8], OtherWidth>::new("width")).unwrap();
+        txn.open_table(TableDefinition::<&[u8], u64>::new("type")).unwrap();
+        txn.open_multimap_table(MultimapTableDefinition::<&[u8], &[u8]>::new("multi")).unwrap();
+        let open = |name| txn.open_table(TableDefinition::<&[u8], &[u8]>::new(name)).err().unwrap();
+        let errors = ["width", "type", "multi"].map(open);
+        assert!(matches!(errors[0], redb::TableError::TypeDefinitionChanged(_)));
         for error in errors {
             let text = error.to_string();
             let failed = redb_error(Path::new("state.redb"), error);

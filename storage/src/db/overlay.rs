@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 
 use crate::disk::DiskFile;
 
@@ -66,15 +66,15 @@ impl Overlay {
 }
 
 impl StorageBackend for Overlay {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.layer.lock().len)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let layer = self.layer.lock();
         let end = offset + u64::try_from(out.len()).map_err(io::Error::other)?;
         if end > layer.len {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         for (number, start, done, take) in Self::blocks(offset, out.len()) {
             let block = self.block(&layer, number)?;
@@ -87,7 +87,7 @@ impl StorageBackend for Overlay {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let mut layer = self.layer.lock();
         if len < layer.len {
             // Bytes past the new end must read as zeros if the file grows again.
@@ -105,11 +105,11 @@ impl StorageBackend for Overlay {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let mut layer = self.layer.lock();
         for (number, start, done, take) in Self::blocks(offset, data.len()) {
             let mut block = self.block(&layer, number)?;

@@ -243,8 +243,7 @@ fn remove_packed(
     mut removed: &[Key],
 ) -> Result<(), Error> {
     while let [next, ..] = removed {
-        let row =
-            stored.range::<&[u8]>(..=next.as_slice()).map_err(|error| redb_error(path, error))?;
+        let row = stored.range(..=next.as_slice()).map_err(|error| redb_error(path, error))?;
         let row = { row }.next_back().transpose().map_err(|error| redb_error(path, error))?;
         let row = row.map(|(first, rest)| (first.value().to_vec(), rest.value().to_vec()));
         let mut of_this_row = 1;

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
-use redb::{AccessGuard, ReadOnlyTable, ReadableDatabase, ReadableTable as _, TableError};
+use redb::{OwnedAccessGuard, ReadOnlyTable, ReadableDatabase, ReadableTable as _, TableError};
 
 use crate::db::blobs::BlobReader;
 use crate::db::file::redb_error;
@@ -30,8 +30,8 @@ use crate::memory::range::{BATCH_ROWS_MAX, EXAMINED_MAX, is_empty};
 pub use crate::memory::range::Direction;
 
 type Rows = ReadOnlyTable<&'static [u8], &'static [u8]>;
-type DiskRange = redb::Range<'static, &'static [u8], &'static [u8]>;
-type Guard = AccessGuard<'static, &'static [u8]>;
+type DiskRange = redb::OwnedRange<&'static [u8], &'static [u8]>;
+type Guard = OwnedAccessGuard<&'static [u8]>;
 /// The greatest key of a table, once it was asked for.
 type LastKey = OnceLock<Option<Key>>;
 
@@ -84,7 +84,7 @@ impl BaseLayer {
         if last.is_some_and(|last| last < *key) {
             return Ok(None);
         }
-        rows.get(key.as_slice()).map_err(|error| redb_error(&self.path, error))
+        rows.get_owned(key.as_slice()).map_err(|error| redb_error(&self.path, error))
     }
 
     fn range(
@@ -94,7 +94,7 @@ impl BaseLayer {
         high: Bound<&[u8]>,
     ) -> Result<Option<DiskRange>, Error> {
         let Some(rows) = self.rows(table) else { return Ok(None) };
-        rows.range::<&[u8]>((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
+        rows.range_owned((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
     }
 
     /// Returns the key of the last row of the file at or before `low`: a packed row that begins

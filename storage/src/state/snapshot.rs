@@ -27,7 +27,9 @@ use bytes::{BufMut, Bytes};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
 use firstcome_fault::{Bug, armed};
-use redb::{Database, ReadTransaction, ReadableDatabase, TableError, WriteTransaction};
+use redb::{
+    Database, ReadTransaction, ReadableDatabase, ReadableTable as _, TableError, WriteTransaction,
+};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
@@ -180,8 +182,8 @@ impl SnapshotReader {
         let mut sent = 0;
         let mut stopped_at = None;
         let range = match last {
-            None => rows.range::<&[u8]>(..),
-            Some(last) => rows.range::<&[u8]>((Bound::Excluded(last), Bound::Unbounded)),
+            None => rows.range(..),
+            Some(last) => rows.range((Bound::Excluded(last), Bound::Unbounded)),
         };
         for row in range.map_err(|error| redb_error(&self.path, error))? {
             let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;

@@ -18,7 +18,7 @@ use firstcome_storage::inspect::Inspection;
 use firstcome_storage::snapshot::SnapshotWriter;
 use firstcome_storage::state::{Decided, StateHash};
 use firstcome_storage::{DataDir, Error, Log, State};
-use redb::TableDefinition;
+use redb::{ReadableTable as _, TableDefinition};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
@@ -148,7 +148,7 @@ fn indexes_that_a_file_lacks_are_made_and_others_are_dropped() {
 
     let (state, log) = open(&path).unwrap();
     assert_eq!(state.applied().hash, hash);
-    assert!(contents(&state) == before);
+    assert_eq!(contents(&state), before);
     drop((state, log));
     let now = meta_of(&path);
     assert_eq!((now.release.as_str(), now.indexes), (RELEASE, stored_indexes()));
@@ -175,7 +175,7 @@ fn only_an_unknown_index_is_reason_enough_to_write_the_list_anew() {
     let (before, _) = stopped(&path);
     change_meta(&path, |meta| meta.indexes.push(INDEX));
     let (state, log) = open(&path).unwrap();
-    assert!(contents(&state) == before);
+    assert_eq!(contents(&state), before);
     drop((state, log));
     assert_eq!(meta_of(&path).indexes, stored_indexes());
 }
@@ -458,9 +458,9 @@ fn a_snapshot_with_other_indexes_installs_and_the_missing_ones_are_made() {
     let mut receiver = Store::new();
     install(&receiver.state, &chunk).unwrap();
     let before = contents(&sender.state);
-    assert!(contents(&receiver.state) == before);
+    assert_eq!(contents(&receiver.state), before);
     receiver = receiver.reopened();
-    assert!(contents(&receiver.state) == before);
+    assert_eq!(contents(&receiver.state), before);
     let Store { disk, dir, log, state } = receiver;
     let applied = state.applied();
     drop((state, log, dir));

@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
-use redb::{Database, StorageBackend};
+use redb::{BackendError, Database, StorageBackend};
 
 use crate::db::file::{self, redb_error};
 use crate::db::overlay::Overlay;
@@ -116,7 +116,7 @@ struct CheckedFile {
 
 impl CheckedFile {
     fn new(backend: Box<dyn StorageBackend>, check: PageCheck, path: &Path) -> Result<Self, Error> {
-        let bytes = backend.len().map_err(|error| Error::io(path, error))?;
+        let bytes = backend.len().map_err(|error| Error::io(path, error.into()))?;
         if bytes == 0 {
             return Err(Error::corrupt(path, "the file is empty"));
         }
@@ -192,15 +192,15 @@ impl CheckedFile {
 struct CheckedBackend(Arc<CheckedFile>);
 
 impl StorageBackend for CheckedBackend {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.0.backend.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.0.read(offset, out)
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        Ok(self.0.read(offset, out)?)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         // Pages past the end of a truncated file must stay in the frontier, so that they are found
         // missing.
         let before = self.len()?;
@@ -210,11 +210,11 @@ impl StorageBackend for CheckedBackend {
         self.0.backend.set_len(len)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.0.backend.sync_data()
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.0.forget(offset..offset + data.len() as u64);
         self.0.backend.write(offset, data)
     }

@@ -32,7 +32,7 @@ fn put(db: &Database, table: Definition, keys: Range<u32>) -> Result<(), Error> 
 
 fn get(db: &Database, key: u32) -> Result<Option<Vec<u8>>, Error> {
     let read = || -> Result<_, redb::Error> {
-        let row = db.begin_read()?.open_table(ROWS)?.get(&key.to_be_bytes()[..])?;
+        let row = db.begin_read()?.open_table(ROWS)?.get_owned(&key.to_be_bytes()[..])?;
         Ok(row.map(|row| row.value().to_vec()))
     };
     read().map_err(|error| redb_error(path(), error))

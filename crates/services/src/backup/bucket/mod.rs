@@ -129,7 +129,7 @@ impl Bucket {
         let by = Some(&self.credentials);
         let tags: Vec<&str> = tags.iter().map(String::as_str).collect();
         let action = self.s3.complete_multipart_upload(by, &key, id, tags.into_iter());
-        let body = action.clone().body();
+        let body = action.clone().body().expect("the tags were read as visible ASCII");
         let read = |reply: &Response<Bytes>| xml::is_completed(text(reply)).then_some(());
         let Err(error) = self.client.send(action, body, read).await else { return Ok(()) };
         // If the response to a success was lost, the retry finds no such upload.
