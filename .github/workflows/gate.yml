@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The gate installs Debian's packages. Some steps need namespaces, and a first process that reaps.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --privileged
     timeout-minutes: 90
     steps:
@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - name: Run the gate
         run: |
           # The checkout belongs to the runner's user, and the container runs as root.

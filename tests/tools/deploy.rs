@@ -16,7 +16,7 @@ fn deploy() -> &'static Path {
 #[test]
 fn files_for_kubernetes_and_compose_fit_their_schemas() {
     let here = tempfile::tempdir().expect("a directory");
-    from_pypi(here.path(), &["kubernetes-validate==1.37.0", "check-jsonschema==0.39.0"]);
+    from_pypi(here.path(), &["kubernetes-validate==1.37.0", "check-jsonschema==0.40.0"]);
     for (tool, arguments, file) in [
         ("kubernetes-validate", &["--strict"][..], "kubernetes/firstcome.yaml"),
         ("kubernetes-validate", &["--strict"], "kubernetes-production/firstcome.yaml"),

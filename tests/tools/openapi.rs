@@ -209,7 +209,7 @@ fn linters_find_nothing_in_the_document() {
     drop(documented_node(here));
     from_pypi(here, &["openapi-spec-validator==0.9.0"]);
     passes(here, "venv/bin/openapi-spec-validator openapi.json");
-    from_npm(here, &["@redocly/cli@2.83.0", "@stoplight/spectral-cli@6.17.0"]);
+    from_npm(here, &["@redocly/cli@2.101.1", "@stoplight/spectral-cli@6.17.1"]);
     passes(here, "REDOCLY_TELEMETRY=off node_modules/.bin/redocly lint openapi.json");
     passes(here, "echo 'extends: [\"spectral:oas\"]' >rules.yaml");
     let spectral = "node_modules/.bin/spectral lint --ruleset rules.yaml";

@@ -33,7 +33,7 @@ fn the_postman_collection_goes_from_sign_up_to_a_return() {
 fn the_locust_file_sells_every_unit_once() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    from_pypi(here, &["locust==2.48.0"]);
+    from_pypi(here, &["locust==2.49.0"]);
     let (_node, address) = development_node(here);
     let token = stdout(&run(here, &["token", "--role", "admin"])).trim().to_owned();
     let mut command = Command::new(here.join("venv/bin/locust"));

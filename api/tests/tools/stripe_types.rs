@@ -13,7 +13,7 @@ use crate::provider::{Books as _, Fault, Operation, Request};
 use crate::support::shop::Shop;
 
 const INSTALL: &str = "npm install --prefix . --no-audit --no-fund --ignore-scripts \
-    stripe@23.4.0 typescript@5 @types/node@20";
+    stripe@23.4.0 typescript@7 @types/node@26";
 const COMPILE: &str = "node node_modules/typescript/bin/tsc --strict --skipLibCheck --noErrorTruncation \
     --module nodenext --target es2022 --types node check.mts";
 /// What the package adds to every enum, to allow for later values.
