@@ -17,7 +17,7 @@ pub(crate) fn exit_on_panic() {
         if firstcome_pictures::panic_is_caught() {
             return; // The picture is served without smaller sizes.
         }
-        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let place = panic.location().map_or_default(ToString::to_string);
         let cause = panic
             .payload_as_str()
             .map_or_else(|| "unknown cause".to_owned(), |text| text.replace('\n', " "));

@@ -2,8 +2,6 @@
 //!
 //! Each case has a number, which decides all about it. `DAMAGE_CASES=0..320` runs a range of them.
 
-#![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a failure shows the cases so far")]
-
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

@@ -16,7 +16,6 @@ use crate::support::process::{OWN, code, run, stderr};
 pub(crate) const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
 /// Retries an order with its key, through every node in turn, until the response is definite.
-#[expect(clippy::print_stderr, reason = "a failing test must show what the nodes answered")]
 pub(crate) fn retry(cluster: &Cluster, token: &str, key: &str, body: &str) -> Response {
     let mut turn = 0;
     until("a definite response", || {

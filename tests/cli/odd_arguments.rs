@@ -158,8 +158,7 @@ fn complete(verb: &mut Command, odd: &Arg, value: &OsStr) -> Vec<OsString> {
 
 /// An argument with this value, or else with a plain one.
 fn word(argument: &Arg, value: Option<&OsStr>) -> OsString {
-    let mut word =
-        OsString::from(argument.get_long().map(|it| format!("--{it}")).unwrap_or_default());
+    let mut word = OsString::from(argument.get_long().map_or_default(|it| format!("--{it}")));
     if !argument.get_action().takes_values() {
         return word;
     }

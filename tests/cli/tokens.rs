@@ -15,12 +15,7 @@ use crate::support::issuer::{MASTER_KEY, NODE, SERVE, Shop, settings};
 use crate::support::process::{code, firstcome, stderr};
 
 #[path = "../../docs/integrate/tokens/rust.rs"]
-#[expect(
-    unreachable_pub,
-    clippy::print_stdout,
-    dead_code,
-    reason = "a program for readers, shown as it is"
-)]
+#[expect(unreachable_pub, dead_code, reason = "a program for readers, shown as it is")]
 mod recipe;
 
 /// An HTTPS server on loopback that answers every request with a key set.

@@ -100,7 +100,7 @@ impl Cluster {
         let ports = free_ports(NODES * 2);
         let mut entries = Vec::new();
         let mut nodes = Vec::new();
-        for (at, (pair, program)) in ports.chunks_exact(2).zip(programs).enumerate() {
+        for (at, (pair, program)) in ports.as_chunks::<2>().0.iter().zip(programs).enumerate() {
             let name = format!("n{}", at + 1);
             let api = format!("127.0.0.1:{}", pair[0]);
             let peer = format!("127.0.0.1:{}", pair[1]);
@@ -285,7 +285,6 @@ impl Cluster {
 impl Drop for Cluster {
     /// If the test has failed, prints the state of each node's process and the end of its log, which is
     /// about to be deleted.
-    #[expect(clippy::print_stderr, reason = "a rare failure must leave evidence")]
     fn drop(&mut self) {
         if !std::thread::panicking() {
             return;

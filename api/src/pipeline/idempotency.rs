@@ -105,10 +105,10 @@ mod tests {
         let cancel = &Spec::of(op::cancel_order::OPERATION);
         let one = b"one".as_slice();
         let two = b"two".as_slice();
-        assert!(scope(one, create, b"k") == scope(one, create, b"k"));
+        assert_eq!(scope(one, create, b"k"), scope(one, create, b"k"));
         for other in [scope(two, create, b"k"), scope(one, cancel, b"k"), scope(one, create, b"l")]
         {
-            assert!(scope(one, create, b"k") != other);
+            assert_ne!(scope(one, create, b"k"), other);
         }
     }
 

@@ -135,7 +135,7 @@ impl ApiResponse {
             (Some(tag), ..) => format!("\"{tag}\""),
             (None, Some(version), false) => format!("\"{version}\""),
             (None, version, true) => {
-                let version = version.map(|version| format!("{version}-")).unwrap_or_default();
+                let version = version.map_or_default(|version| format!("{version}-"));
                 format!("W/\"{version}{:016x}\"", xxh3_64(self.body.plain()))
             }
             (None, None, false) => return None,

@@ -13,7 +13,7 @@ pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {
     let email = opened.as_ref().map(UnlockedAccount::email).transpose()?;
     let profile = opened.as_ref().map(UnlockedAccount::profile).transpose()?;
     let given = |text: String| (!text.is_empty()).then_some(text);
-    let (name, phone) = profile.map(|it| (given(it.name), given(it.phone))).unwrap_or_default();
+    let (name, phone) = profile.map_or_default(|it| (given(it.name), given(it.phone)));
     let external = external_name(keys, user)?;
     let (issuer, external_subject) = external.map(|it| (it.issuer, it.subject)).unzip();
     let stamps = Stamps::of(user);

@@ -13,7 +13,8 @@ const TOKEN_CHARS_MAX: usize = 256;
 /// with 404 if the shop does not order its own certificates.
 pub(super) fn respond(path: &str, site: &Site) -> Option<Response> {
     let token = path.strip_prefix(CHALLENGE_PATH)?;
-    Some(answer(Some(token).filter(|_| site.orders_certificates()), site.thumbprint()))
+    let token = if site.orders_certificates() { Some(token) } else { None };
+    Some(answer(token, site.thumbprint()))
 }
 
 /// Responds with the key authorisation `token.thumbprint`. Returns 404 for a missing or malformed

@@ -216,7 +216,7 @@ async fn ask(
     let all: Option<CertificatesBody> = response.parse_success()?;
     let split =
         |it: CertificatesBody| (it.members, it.acme.into_iter().chain(it.other_names).collect());
-    let (members, acme): (_, Vec<AcmeBody>) = all.map(split).unwrap_or_default();
+    let (members, acme): (_, Vec<AcmeBody>) = all.map_or_default(split);
     let problems: String = members.iter().map(problems).collect();
     let own: String = acme.iter().map(own_certificate).collect();
     let exit = print(&response, format, |_: &Value| certificates(&members) + &problems + &own)?;

@@ -97,6 +97,6 @@ pub(super) fn alarms(alarms: &[Alarm]) -> String {
 
 /// Formats an alarm's name, node and detail as one line.
 pub(super) fn headline(alarm: &Alarm) -> String {
-    let node = alarm.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+    let node = alarm.node.as_ref().map_or_default(|node| format!(" on {node}"));
     format!("alarm {}{node}: {}\n", alarm.name, alarm.detail)
 }

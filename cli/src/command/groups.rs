@@ -35,7 +35,7 @@ pub(crate) fn apply(program: Command) -> Command {
 }
 
 fn about(command: &Command) -> String {
-    command.get_about().map(ToString::to_string).unwrap_or_default()
+    command.get_about().map_or_default(ToString::to_string)
 }
 
 /// Returns clap's template for the help of `parent`, with its commands under these headings.

@@ -112,7 +112,7 @@ fn log(files: &LogFiles, json: bool) -> anyhow::Result<Exit> {
                 output::line(&line.to_string());
             }
             (Ok(known), false) => {
-                let at = known.now.map(rfc3339::format).unwrap_or_default();
+                let at = known.now.map_or_default(rfc3339::format);
                 let term = known.term;
                 let leader = known.leader;
                 let kind = known.kind;

@@ -41,8 +41,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::List => show(&client, op::list_invitations(), format, table).await,
         Verb::Revoke { id } => {
-            let all =
-                client.get(op::list_invitations()).await.map(|it| it.data).unwrap_or_default();
+            let all = client.get(op::list_invitations()).await.map_or_default(|it| it.data);
             if let Some(node) = all.into_iter().find(|it| it.id == id).and_then(|it| it.used_by) {
                 output::note(&format!(
                     "warning: {node} has used this invitation, and keeps the master key. If that host is not \

@@ -208,7 +208,7 @@ fn read_token() -> anyhow::Result<Token> {
         rpassword::prompt_password("Token: ").context("cannot read the token from the terminal")?
     } else {
         let bytes = secret::read(io::stdin(), TOKEN_BYTES_MAX).context("cannot read the token")?;
-        secret::text(&bytes).map(|text| text.as_str().to_owned()).unwrap_or_default()
+        secret::text(&bytes).map_or_default(|text| text.as_str().to_owned())
     };
     Ok(text.parse().map_err(|why| ExitError::new(Exit::Refused, why))?)
 }

@@ -93,7 +93,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Status { local } => {
             let client = args.remote.client(Role::Admin)?;
             let cluster = client.send(op::get_cluster().local()).await?;
-            let members = cluster.parse().map(|it: ClusterBody| it.members).unwrap_or_default();
+            let members = cluster.parse().map_or_default(|it: ClusterBody| it.members);
             let human =
                 |keyring: &KeyringBody| versions(keyring, &members) + "\n" + &cluster_keys(keyring);
             let read = op::get_keyring().filter("consistency", local.then_some("local"));

@@ -87,7 +87,7 @@ fn verdict(test: &MailTestBody) -> String {
         ("file", None) => format!("not sent, but written to a file on {}", test.node),
         (_, None) => "accepted by the relay".to_owned(),
     };
-    let reply = test.reply.as_ref().map(|reply| format!("  {reply}\n")).unwrap_or_default();
+    let reply = test.reply.as_ref().map_or_default(|reply| format!("  {reply}\n"));
     format!("{verdict}\n{reply}")
 }
 

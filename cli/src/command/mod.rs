@@ -321,7 +321,7 @@ mod tests {
         for command in Cli::command().get_subcommands() {
             let name = command.get_name();
             assert!(command.get_about().is_some(), "{name} has no description");
-            let after = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let after = command.get_after_help().map_or_default(ToString::to_string);
             assert!(after.contains(&format!("firstcome {name}")), "{name} shows no example");
         }
     }

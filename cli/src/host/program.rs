@@ -35,7 +35,7 @@ pub(crate) fn service_path() -> anyhow::Result<String> {
 pub(crate) fn is_same(a: impl AsRef<Path>, b: impl AsRef<Path>) -> bool {
     let length = |path: &Path| path.metadata().ok().map(|it| it.len());
     length(a.as_ref()) == length(b.as_ref())
-        && fs::read(a).ok().is_some_and(|a| fs::read(b).is_ok_and(|b| a == b))
+        && fs::read(a).is_ok_and(|a| fs::read(b).is_ok_and(|b| a == b))
 }
 
 /// Copies a program to a temporary file that can later replace `to`. Returns `None` if `to` is

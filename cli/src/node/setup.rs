@@ -117,7 +117,7 @@ pub(super) fn raft_options(
         options.peer.clone_from(&own.peer);
         options.peer_listen = peer_listen;
         let accepted = shared_key.filter(|_| settings.accepts_master_key());
-        options.peer_keys = accepted.map(MasterKey::peer_keys).unwrap_or_default();
+        options.peer_keys = accepted.map_or_default(MasterKey::peer_keys);
         options.forms_or_joins = launch.form_or_join;
         // Without a peer port, the only listed node has nobody to ask.
         let is_alone = launch.form_or_join && peer_listen.is_none();

@@ -85,7 +85,7 @@ impl Link {
             let direct = direct.unwrap_or_default();
             format!("\nOpen this link within an hour to {MESSAGE}:\n\n  {url}\n\n{direct}")
         } else {
-            let direct = direct.map(|url| format!(" direct_url=\"{url}\"")).unwrap_or_default();
+            let direct = direct.map_or_default(|url| format!(" direct_url=\"{url}\""));
             format!("{ts}  INFO {node} {MESSAGE} url=\"{url}\"{direct}\n")
         })
     }

@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// being ready change. Never returns.
 pub(super) async fn tell(not_ready: impl Fn() -> Vec<String>) -> Infallible {
     if std::env::var_os("NOTIFY_SOCKET").is_none() {
-        return pending().await;
+        pending::<!>().await;
     }
     let mut told = None;
     loop {

@@ -250,7 +250,7 @@ pub(super) fn show(issuer: &IssuerOptions) -> String {
         Audience::ClerkOrigins(origins) => format!("clerk_origins = [{}]", list(origins)),
     };
     let identity = issuer.identity_claim.as_deref().map(quote);
-    let identity = identity.map(|name| format!(", identity_claim = {name}")).unwrap_or_default();
+    let identity = identity.map_or_default(|name| format!(", identity_claim = {name}"));
     format!(
         "{{ issuer = {}, {audience}, algorithms = [{}], {keys}, subject_claim = {}{identity} }}",
         quote(&issuer.issuer),

@@ -93,7 +93,7 @@ pub(crate) fn ledger_explains_accounts(draft: &Draft<'_>) {
     // Sorted by key, and therefore by pool id, for the binary search below.
     let mut rebuilt: Vec<(&Pool, Balances)> = draft
         .written::<Pool>()
-        .map(|(before, now)| (now, before.map(|pool| pool.balances).unwrap_or_default()))
+        .map(|(before, now)| (now, before.map_or_default(|pool| pool.balances)))
         .collect();
     for entry in draft.movements() {
         let place = rebuilt.binary_search_by_key(&entry.pool, |(pool, _)| pool.id).ok();

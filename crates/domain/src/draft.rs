@@ -147,7 +147,7 @@ impl<'a> Draft<'a> {
     /// Returns the shop's settings, including this draft's writes, or the defaults if none are
     /// stored.
     pub(crate) fn settings(&mut self) -> Settings {
-        self.get::<Settings>(()).map(|row| *row).unwrap_or_default()
+        self.get::<Settings>(()).map_or_default(|row| *row)
     }
 
     /// Returns the feature level before this decision.

@@ -451,7 +451,7 @@ impl Check {
         }
         let leaves = self.leaves.remove(&draw.sale).unwrap_or(0);
         let line = self.lines.get(&PoolId::Sale(draw.sale));
-        let unreached = line.map(|line| line.unreached.clone()).unwrap_or_default();
+        let unreached = line.map_or_default(|line| line.unreached.clone());
         self.require(leaves == draw.entries && unreached == draw.unreached, Rule::W2, || {
             format!("{draw:?} has {leaves} leaves, and {unreached:?} wait for its cursor")
         });

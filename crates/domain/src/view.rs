@@ -75,7 +75,7 @@ pub trait View: RowSource {
 
     /// Returns the settings, or the defaults if they were never changed.
     fn settings(&self) -> Settings {
-        self.get::<Settings>(()).map(|row| *row).unwrap_or_default()
+        self.get::<Settings>(()).map_or_default(|row| *row)
     }
 
     /// Returns the shop's profile; empty if it was never filled in.
@@ -85,7 +85,7 @@ pub trait View: RowSource {
 
     /// Returns the revisions up to which old receipts and events have been deleted.
     fn retention(&self) -> Retention {
-        self.get::<Retention>(()).map(|row| *row).unwrap_or_default()
+        self.get::<Retention>(()).map_or_default(|row| *row)
     }
 
     /// Returns the cluster's feature level, which is the version of its rules and stored formats.

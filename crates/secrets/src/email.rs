@@ -117,7 +117,7 @@ impl EmailAddress {
     /// Masks the address for display to staff: `h***@e***.com`.
     pub fn mask(&self) -> String {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
-        let first = |part: &str| part.chars().next().map(String::from).unwrap_or_default();
+        let first = |part: &str| part.chars().next().map_or_default(String::from);
         let suffix = domain.rfind('.').and_then(|dot| domain.get(dot..)).unwrap_or_default();
         format!("{}***@{}***{suffix}", first(local), first(domain))
     }

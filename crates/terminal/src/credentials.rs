@@ -28,7 +28,7 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
         let advice_on_owner = advice_on_owner(file, &error);
         let file = file.display();
-        let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+        let cause = error.source().map_or_default(|cause| format!(": {cause}"));
         // A new key is no remedy for a file that only has to be saved again, or made private.
         let is_repairable = match &error {
             KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,

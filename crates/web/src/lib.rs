@@ -138,7 +138,7 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
 
 /// Redirects a URL such as `/console/` to the same one without its trailing slash.
 async fn without_slash(uri: Uri) -> Redirect {
-    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let query = uri.query().map_or_default(|query| format!("?{query}"));
     Redirect::permanent(&format!("{}{query}", uri.path().trim_end_matches('/')))
 }
 

@@ -32,7 +32,7 @@ const DAY: i64 = 24 * HOUR;
 /// A history of a small shop.
 pub fn decide_ops(data: &[u8]) -> Reached {
     let mut world = World { memory: crate::shop::memory(), orders: 3, now: 0, sold: false };
-    for step in data.chunks_exact(4).take(STEPS_MAX) {
+    for step in data.as_chunks::<4>().0.iter().take(STEPS_MAX) {
         world.step([step[0], step[1], step[2], step[3]]);
     }
     if world.sold { Reached::Accepted } else { Reached::Refused }

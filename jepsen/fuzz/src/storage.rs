@@ -48,7 +48,7 @@ struct Model {
 /// Appends, truncations, purges, votes, applies, checkpoints, crashes and failing calls.
 pub fn storage_ops(data: &[u8]) -> Reached {
     let mut world = World::new();
-    for step in data.chunks_exact(2).take(STEPS_MAX) {
+    for step in data.as_chunks::<2>().0.iter().take(STEPS_MAX) {
         if world.step(step[0], step[1]).is_break() {
             break;
         }

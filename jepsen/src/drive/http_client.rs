@@ -149,7 +149,7 @@ fn unchunk(mut bytes: &[u8]) -> Option<Vec<u8>> {
 
 fn bytes(request: &Request, host: SocketAddr) -> Vec<u8> {
     use std::fmt::Write as _;
-    let body = request.body.as_ref().map(Value::to_string).unwrap_or_default();
+    let body = request.body.as_ref().map_or_default(Value::to_string);
     let mut head = format!("{} {} HTTP/1.1\r\nhost: {host}\r\n", request.method, request.path);
     let mut line = |name: &str, value: &str| {
         // Writing to a string cannot fail.

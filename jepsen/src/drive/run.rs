@@ -385,7 +385,7 @@ fn directory(plan: &Plan) -> anyhow::Result<PathBuf> {
 
 /// The name of the run is that of its directory.
 fn name_of(dir: &Path) -> String {
-    dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
+    dir.file_name().map_or_default(|name| name.to_string_lossy().into_owned())
 }
 
 /// Creates customers with their tokens; needs no running node.

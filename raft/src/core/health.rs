@@ -98,7 +98,7 @@ impl Health {
     pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
         let mut all = self.conditions.lock().clone();
         if self.awaited_vote() == Some(AwaitedVote::Regained) {
-            let why = all.get(PROMOTION_BLOCKED).map(|why| format!(": {why}")).unwrap_or_default();
+            let why = all.get(PROMOTION_BLOCKED).map_or_default(|why| format!(": {why}"));
             let text = format!("it is repairing itself, and is not a voter again yet{why}");
             all.insert(REPAIRING.to_owned(), text);
         }

@@ -135,7 +135,7 @@ pub(crate) async fn catch_up(core: &Core) {
 /// Says why the copy of the shop's data has not begun, whenever no leader sends it. Never returns.
 async fn watch_copy(core: &Core) {
     let record = DamageRecord::read(&*core.options.disk, &core.options.data_dir).ok().flatten();
-    let members = record.map(|it| it.roster.members).unwrap_or_default();
+    let members = record.map_or_default(|it| it.roster.members);
     let mut has_warned = false;
     loop {
         tokio::time::sleep(COPY_CHECK_PERIOD).await;

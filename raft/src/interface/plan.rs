@@ -140,8 +140,7 @@ impl ClusterStatus {
     /// Fails unless at least `needed` of the voters that remain after `change` have every file of
     /// the order archive.
     fn require_order_archive(&self, change: MembershipChange, needed: usize) -> Result<(), String> {
-        let copies =
-            |member: &Member| member.report.as_ref().map(|it| it.order_archive).unwrap_or_default();
+        let copies = |member: &Member| member.report.as_ref().map_or_default(|it| it.order_archive);
         let files = self.members.iter().map(|member| copies(member).listed).max().unwrap_or(0);
         let complete =
             self.voters(Some(change)).filter(|voter| copies(voter).intact >= files).count();

@@ -92,7 +92,7 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
         }
         let status = report::poll_members(&core, false).await;
         let is_faster = |member: &&Member| {
-            let time = member.report.as_ref().map(|report| report.sync_time).unwrap_or_default();
+            let time = member.report.as_ref().map_or_default(|report| report.sync_time);
             !time.is_zero() && time * 2 < mean && status.require_in_sync(member).is_ok()
         };
         let voters = status.members.iter().filter(|member| member.role == MemberRole::Voter);

@@ -191,7 +191,7 @@ async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
                 reply => {
                     let why = reply.as_ref().err().and_then(Incompatibility::of);
                     incompatible.extend(why.map(|why| why.start_error(&peer.name)));
-                    let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
+                    let why = why.map_or_default(|why| format!(" ({why})"));
                     missing.push(format!("{} at {}{why}", peer.name, peer.peer));
                 }
             }
@@ -401,7 +401,7 @@ async fn request_join(options: &Options) -> StartError {
     let Options { name, api, peer, cluster_name, join, .. } = options.clone();
     let request =
         BootstrapRequest::Join { cluster_name, address: stored::Address { name, api, peer } };
-    let peers = join.map(|join| join.peers).unwrap_or_default();
+    let peers = join.map_or_default(|join| join.peers);
     let is_repairing = DamageRecord::exists(&*options.disk, &options.data_dir);
     for (round, address) in peers.iter().cycle().enumerate() {
         let peer = Peer { name: String::new(), api: String::new(), peer: address.clone() };

@@ -61,7 +61,7 @@ pub(crate) fn local(core: &Core) -> NodeReport {
         differs_at: core.health.differs_at(),
         is_disputed: core.health.is_disputed(),
         stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
-        tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
+        tls: core.options.certificates.as_ref().map_or_default(|store| store.report()),
         archive_error: core.log_archive.problem(),
         order_archive: crate::recovery::order_archive::copies(core),
         notes: core.health.notes.lock().clone(),

@@ -128,7 +128,7 @@ impl Dialer {
                 self.incompatible_peers.remove(to);
                 let memory = self.memory.upgrade();
                 memory.as_ref().map_or(Ok(()), |it| it.compare(to, &told))?;
-                let own = memory.map(|it| it.recollection(to)).unwrap_or_default();
+                let own = memory.map_or_default(|it| it.recollection(to));
                 writer.write_within(&own, self.connect_timeout).await?;
                 Ok((reader, writer))
             }

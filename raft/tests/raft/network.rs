@@ -67,7 +67,7 @@ async fn a_leader_that_cannot_be_called_gives_way_while_it_keeps_selling() {
     let other = cluster.node(others[0]);
     let busy = old.clone();
     let buyer = async |first: u128| {
-        for n in first.. {
+        for n in first..u128::MAX {
             drop(busy.propose(order(n)).await);
             tokio::task::yield_now().await;
         }

@@ -123,7 +123,7 @@ impl Index {
     }
 
     fn missing(&self, index: u64) -> Error {
-        let path = self.segments.back().map(|segment| segment.path.clone()).unwrap_or_default();
+        let path = self.segments.back().map_or_default(|segment| segment.path.clone());
         Error::corrupt(&path, format!("entry {index} is missing"))
     }
 }

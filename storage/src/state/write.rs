@@ -172,8 +172,8 @@ impl Applier {
                 (Some(_), Some(_)) | (None, None) => {}
             }
             let is_hot = table::is_hot(table);
-            let old = before.as_ref().map(AnyRow::index_rows).unwrap_or_default();
-            let new = after.as_ref().map(AnyRow::index_rows).unwrap_or_default();
+            let old = before.as_ref().map_or_default(AnyRow::index_rows);
+            let new = after.as_ref().map_or_default(AnyRow::index_rows);
             for index in old.iter().filter(|row| !new.contains(row)) {
                 writes.add((index.table, index.key), None);
             }

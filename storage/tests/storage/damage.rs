@@ -197,7 +197,7 @@ fn a_lost_file_is_noticed_even_if_it_is_written_first() {
                 _ => open().set_len(len - 1).unwrap(),
             }
             store.log.append(entries(ORDERS + 2..ORDERS + 3, 1), done().0);
-            let found = store.state.lost_file().map(|it| it.to_string()).unwrap_or_default();
+            let found = store.state.lost_file().map_or_default(|it| it.to_string());
             assert!(found.contains(how), "{file:?} was {how}: {found}");
         }
     }

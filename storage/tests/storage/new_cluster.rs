@@ -38,7 +38,7 @@ fn the_settings_of_a_new_cluster_survive_a_restart_and_a_snapshot() {
     for node in [node, other] {
         assert_eq!((node.state.level(), node.state.applied()), (Level::SECOND, applied.clone()));
         assert_eq!(timers(&node), expected);
-        assert!(contents(&node.state) == before);
+        assert_eq!(contents(&node.state), before);
     }
 }
 

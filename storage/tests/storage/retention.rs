@@ -131,11 +131,11 @@ fn what_retention_dropped_stays_gone_and_movements_stay() {
     shop.store.state.checkpoint().unwrap();
     let before = contents(&shop.store.state);
     shop.store = shop.store.reopened();
-    assert!(contents(&shop.store.state) == before);
+    assert_eq!(contents(&shop.store.state), before);
     check(&shop.store.state, old, &movements);
     copy_to(&shop.store.state, &receiver.state);
     check(&receiver.state, old, &movements);
-    assert!(contents(&receiver.state) == before);
+    assert_eq!(contents(&receiver.state), before);
     let receiver = receiver.reopened();
     check(&receiver.state, old, &movements);
 

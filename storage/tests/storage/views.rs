@@ -317,7 +317,7 @@ fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
             receiver.apply(&entry);
         }
         let after = contents(&store.state);
-        assert!(after == contents(&receiver.state));
+        assert_eq!(after, contents(&receiver.state));
         assert_eq!(after.indexes, after.derived_indexes());
         for Store { disk, dir, log, state } in [store, receiver] {
             state.close().unwrap();

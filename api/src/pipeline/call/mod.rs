@@ -159,7 +159,7 @@ impl Call {
     pub(crate) fn if_match_sent(&self) -> Result<Option<u64>, Problem> {
         let mut sent = self.headers.get_all(http::header::IF_MATCH).iter();
         let Some(tag) = sent.next() else { return Ok(None) };
-        let tag = tag.to_str().map(str::trim).unwrap_or_default();
+        let tag = tag.to_str().map_or_default(str::trim);
         if tag.is_empty() || tag == "*" || tag.contains(',') || sent.next().is_some() {
             let detail = "send exactly one ETag, that of the object you read, such as \"3\"";
             return Err(Problem::field("/header/If-Match", "invalid", detail));

@@ -146,8 +146,7 @@ pub(super) fn customer_of(
     user: Option<&User>,
 ) -> Result<OrderCustomerBody, Problem> {
     let shown = user.map(|user| user_body(&call.app.keys, user)).transpose()?;
-    let (name, email, language) =
-        shown.map(|it| (it.name, it.email, it.language)).unwrap_or_default();
+    let (name, email, language) = shown.map_or_default(|it| (it.name, it.email, it.language));
     let address = address_of(call, order, user)?;
     Ok(OrderCustomerBody {
         order_id: order.id.to_string(),

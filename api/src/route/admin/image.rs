@@ -68,7 +68,7 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     // The idempotency key applies only to the last command, and the fingerprint covers the file.
     let key = call.key.take();
     call.fingerprint.get_or_init(|| {
-        let full = full.map(|id| id.to_string()).unwrap_or_default();
+        let full = full.map_or_default(|id| id.to_string());
         Sha256::new_with_prefix(Key::of(&add.id).as_slice()).chain_update(full).finalize().into()
     });
     if call.read_current(|rows| rows.get::<Image>(add.id)).await?.value.is_none() {

@@ -109,7 +109,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 fn keyring(rows: &ReadView) -> Keyring {
-    rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
+    rows.get::<Keyring>(()).map_or_default(|row| (*row).clone())
 }
 
 /// Reads the keyring linearizably, and returns it with the master key version that the path names.

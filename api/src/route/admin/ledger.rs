@@ -73,8 +73,7 @@ async fn opening(call: Call) -> Result<ApiResponse, Problem> {
     let read =
         call.read(|view| view.get::<Pool>(pool).map(|_| view.get::<CarryForward>(pool))).await?;
     let carried = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    let Balances { available, held, sold, scrapped } =
-        carried.map(|it| it.opening).unwrap_or_default();
+    let Balances { available, held, sold, scrapped } = carried.map_or_default(|it| it.opening);
     call.shown(
         &OpeningBody { object: "opening_balance".into(), available, held, sold, scrapped },
         read.revision,

@@ -99,7 +99,7 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
         extra: VariantCreateExtra { images: images(body.images, &mut fields) },
     };
     fields.merge(command.check(), "stock options sku price amount images alt id");
-    command.options = sent.map(|sent| fields.options("/options", sent.iter())).unwrap_or_default();
+    command.options = sent.map_or_default(|sent| fields.options("/options", sent.iter()));
     fields.finish().map(|()| command)
 }
 

@@ -38,7 +38,7 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
     let NewRefund { amount, lines, restock, reason } = call.json()?;
     let mut fields = Fields::default();
     fields.add(field::check().amount(amount));
-    let lines = lines.map(|lines| lines_of_order(&lines, &mut fields)).unwrap_or_default();
+    let lines = lines.map_or_default(|lines| lines_of_order(&lines, &mut fields));
     let reason = fields.optional_text("/reason", reason, NOTE_CHARS_MAX, false).map(Into::into);
     fields.finish()?;
     let refund = OrderRefund { id, restock, amount, lines, reason };

@@ -151,7 +151,7 @@ async fn reopen(call: Call) -> Result<ApiResponse, Problem> {
 async fn plan(call: Call) -> Result<ApiResponse, Problem> {
     require_current_data(&call)?;
     let found = Box::pin(reopener(&call).plan(RECONCILE_TIME)).await?;
-    let body = found.as_ref().map(plan_body).unwrap_or_default();
+    let body = found.as_ref().map_or_default(plan_body);
     ApiResponse::json(call.route, &PlanBody { object: "reopening_plan".into(), ..body })
 }
 

@@ -92,7 +92,7 @@ fn errors_page(markdown: &str) -> String {
     let mut text = String::new();
     for line in markdown.lines() {
         let code = line.strip_prefix("### `").and_then(|line| line.strip_suffix('`'));
-        let anchor = code.map(|code| format!(" {{#{code}}}")).unwrap_or_default();
+        let anchor = code.map_or_default(|code| format!(" {{#{code}}}"));
         writeln!(text, "{line}{anchor}").unwrap_or_default();
     }
     let parts = Parser::new_ext(&text, Options::ENABLE_TABLES | Options::ENABLE_HEADING_ATTRIBUTES);

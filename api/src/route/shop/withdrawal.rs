@@ -88,7 +88,7 @@ impl Statement {
     /// `lines`, the withdrawal covers all remaining units.
     pub(crate) fn read(name: &str, lines: Option<&[NewLine]>, fields: &mut Fields) -> Self {
         let name = fields.text("/name", name, NAME_CHARS_MAX, false);
-        Self { name, lines: lines.map(|lines| lines_of_order(lines, fields)).unwrap_or_default() }
+        Self { name, lines: lines.map_or_default(|lines| lines_of_order(lines, fields)) }
     }
 
     /// Builds the withdrawal command, with the buyer's name encrypted under their data key.

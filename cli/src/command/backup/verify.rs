@@ -49,7 +49,7 @@ fn verify_checksums(source: &Source, json: bool) -> anyhow::Result<Exit> {
     if !json {
         output::line("no problems found in the checksums");
     }
-    let fit = source.fit_of_head().map(|fit| fit.sentence()).unwrap_or_default();
+    let fit = source.fit_of_head().map_or_default(|fit| fit.sentence());
     output::note(&format!("warning: the rows are encrypted, and were not checked. {fit}"));
     Ok(Exit::Done)
 }

@@ -211,7 +211,7 @@ async fn run_remote(
                 None => Transfer { to: None },
             };
             // Only for its name.
-            let members = known_cluster(&client).await.map(|it| it.members).unwrap_or_default();
+            let members = known_cluster(&client).await.map_or_default(|it| it.members);
             let request = op::transfer_leader(&body);
             show(&client, request, format, |done: &LeaderTransferBody| {
                 let leader = members.iter().find(|member| member.id == done.leader_id);

@@ -167,7 +167,7 @@ fn done(import: &ImportBody) -> String {
 fn described(line: &ImportedLine) -> String {
     let ImportedLine { line, action, id, name, changed, price, stock, visibility } = line;
     let offer = price.as_ref().zip(visibility.as_ref()).map(|(price, visibility)| {
-        let stock = stock.map(|units| format!(", {units} in stock")).unwrap_or_default();
+        let stock = stock.map_or_default(|units| format!(", {units} in stock"));
         format!(" ({}{stock}, {visibility})", format_price(price.amount, &price.currency))
     });
     let changed =

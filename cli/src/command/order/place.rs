@@ -135,7 +135,7 @@ impl Args {
 /// Formats the confirmation of a new order: its id, total, payment deadline and next step.
 pub(crate) fn placed(order: &OrderBody) -> String {
     let OrderBody { id, ticket, .. } = order;
-    let number = order.number.as_ref().map(|it| format!("number {it}, ")).unwrap_or_default();
+    let number = order.number.as_ref().map_or_default(|it| format!("number {it}, "));
     let next = if order.status == OrderStatus::Paid {
         "nothing to pay".to_owned()
     } else {

@@ -368,7 +368,7 @@ fn shown(sale: &Value) -> String {
     let headers = ["SALE", "OPTIONS", "SKU", "PRICE", "STATE", "AVAILABLE", "HELD", "SOLD"];
     object_with_table(&sale, "variants", &headers, |it: &SaleVariantBody| {
         let units = it.stock.numbers.map(|units| [units.available, units.held, units.sold]);
-        let [available, held, sold] = units.map(|units| units.map(Some)).unwrap_or_default();
+        let [available, held, sold] = units.map_or_default(|units| units.map(Some));
         let options = options_text(&it.options);
         cells![it.sale_id, options, it.sku, it.price, it.state, available, held, sold]
     })

@@ -40,7 +40,7 @@ pub(super) async fn run(
             }
         };
         it.warnings.iter().fold(result, |text, it| {
-            let sku = it.sku.as_ref().map(|sku| format!("{sku}: ")).unwrap_or_default();
+            let sku = it.sku.as_ref().map_or_default(|sku| format!("{sku}: "));
             format!("{text}warning: {sku}{}\n", detail(it))
         })
     })?;

@@ -94,7 +94,7 @@ pub(super) fn check(
             .map(Outcome::summary)
             .or_else(|| reported.as_ref().err().map(ToString::to_string)),
         interventions: outcome.map(|it| it.body.interventions()),
-        intervention_details: outcome.map(Outcome::interventions).unwrap_or_default(),
+        intervention_details: outcome.map_or_default(Outcome::interventions),
         sale_id: draw.sale.to_string(),
         result,
         state: draw.state.as_str(),

@@ -29,7 +29,7 @@ pub(super) fn write(
         let mut out = BufWriter::new(File::create(file)?);
         writeln!(out, "sale_id,place,index,leaf")?;
         for (document, leaves) in documents.iter().zip(lists) {
-            let places = document.shuffle().map(|shuffle| shuffle.places()).unwrap_or_default();
+            let places = document.shuffle().map_or_default(|shuffle| shuffle.places());
             let mut order: Vec<_> = places.into_iter().zip(0_u32..).zip(leaves).collect();
             order.sort_unstable_by_key(|((place, _), _)| *place);
             let sale = document.sale.to_string();

@@ -162,7 +162,7 @@ pub(crate) fn record(
         }
         Actor::User { .. } | Actor::Node | Actor::Anyone | Actor::Session { .. } => return,
     };
-    let head = draft.get::<AuditHead>(()).map(|head| (*head).clone()).unwrap_or_default();
+    let head = draft.get::<AuditHead>(()).map_or_default(|head| (*head).clone());
     let mut entry = AuditEntry {
         seq: head.seq.saturating_add(1),
         stamp: draft.stamp(),

@@ -27,7 +27,7 @@ impl Rule for ConnectionSet {
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::credentials(&self.sealed)?;
         let before = draft.get::<Connection>(self.service.number());
-        let (row, since) = before.map(|it| (it.row, it.account_since)).unwrap_or_default();
+        let (row, since) = before.map_or_default(|it| (it.row, it.account_since));
         field::version(row, Some(self.if_version))?;
         let account_since: Millis = if self.is_new_account { draft.now() } else { since };
         let sealed = self.sealed.clone();

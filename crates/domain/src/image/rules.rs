@@ -39,7 +39,7 @@ impl Rule for ImageChunkPut {
             return Ok(Done::Accepted);
         }
         let upload = draft.get::<ImageUpload>(image);
-        let mut chunks = upload.map(|upload| upload.chunks.clone()).unwrap_or_default();
+        let mut chunks = upload.map_or_default(|upload| upload.chunks.clone());
         if let Err(place) = chunks.binary_search_by_key(&number, |(number, _)| *number) {
             chunks.insert(place, (number, u32::try_from(bytes.0.len()).unwrap_or(u32::MAX)));
             draft.put(self.chunk.clone());

@@ -23,7 +23,7 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
     let settings = draft.settings();
     let cutoffs =
         Cutoffs::at(draft.now(), settings.receipt_retention_ms, settings.event_retention_ms);
-    let before = draft.get::<Retention>(()).map(|row| *row).unwrap_or_default();
+    let before = draft.get::<Retention>(()).map_or_default(|row| *row);
     let mut marks = before;
     let mut left = room;
     if has_next(draft.base(), marks.receipts, |row| cutoffs.receipt(row)) {

@@ -184,7 +184,7 @@ fn changes(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
         }
     }
     for (before, now) in draft.written::<Shop>() {
-        let rules = before.map(|shop| shop.profile.shipping.clone()).unwrap_or_default();
+        let rules = before.map_or_default(|shop| shop.profile.shipping.clone());
         if rules != now.profile.shipping {
             let pools = queue::pools(draft).into_iter();
             found.extend(pools.map(|pool| (Content::Shipping(Some(rules.clone())), pool)));

@@ -135,7 +135,7 @@ impl Order {
     /// late or duplicate payment.
     pub(crate) fn refund_by_rate(&self, refund: RefundId) -> Taxed {
         let part = self.refund_parts().into_iter().find(|it| it.id == refund);
-        part.map(|it| taxed(&it.after, &it.before)).unwrap_or_default()
+        part.map_or_default(|it| taxed(&it.after, &it.before))
     }
 
     /// Returns the amount that staff waived, split across the order's tax rates in proportion.

@@ -54,7 +54,7 @@ pub fn page_awaiting_transfer(
 /// Counts the unpaid orders of a sale and its variants whose deadline is later than `at`, up to `limit`
 /// for each variant. An order with several variants counts once.
 pub fn count_later_than(view: &dyn RowSource, sale: SaleId, at: Millis, limit: usize) -> usize {
-    let variants = view.get::<Sale>(sale).map(|it| it.extra.variants.clone()).unwrap_or_default();
+    let variants = view.get::<Sale>(sale).map_or_default(|it| it.extra.variants.clone());
     let of_pool = |pool| {
         let last = (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
         view.scan::<HoldsDue>((pool, at.plus(1), OrderId::new(0)), last, limit)

@@ -34,7 +34,7 @@ impl Rule for ArchiveCommit {
             orders: 0,
             placed: orders.first().zip(orders.last()).map(|(a, z)| (a.ticket.now, z.ticket.now)),
             movements: 0,
-            ledger_until: previous.map(|file| file.ledger_until).unwrap_or_default(),
+            ledger_until: previous.map_or_default(|file| file.ledger_until),
             stamp: draft.stamp(),
         };
         for order in &orders {

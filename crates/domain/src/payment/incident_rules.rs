@@ -24,7 +24,7 @@ impl Rule for IncidentReport {
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::text("/subject", &self.subject, CODE_CHARS_MAX)?;
         field::text_if_any("/code", self.code.as_ref(), Self::chars_max(draft.level()))?;
-        let mut all = draft.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
+        let mut all = draft.get::<Incidents>(()).map_or_default(|all| all.0.clone());
         all.retain(|(_, it)| (it.provider, &it.subject) != (self.provider, &self.subject));
         if self.code.is_some() {
             all.insert(0, (draft.now(), self.clone()));

@@ -78,13 +78,13 @@ impl Transaction {
         // it.
         let mut rest = outgoing_total(order).saturating_sub(before.map_or(0, outgoing_total));
         // A transfer was reversed or carried over, so its refund is no longer owed.
-        for reversal in before.map(|it| Self::refund_reversals(it, order)).unwrap_or_default() {
+        for reversal in before.map_or_default(|it| Self::refund_reversals(it, order)) {
             rest = rest.saturating_add(reversal.amount);
             all.push(reversal);
         }
         let standing =
             |it: &RefundEntry| if it.status == RefundStatus::Failed { 0 } else { it.amount };
-        let earlier = before.map(refunds::listed).unwrap_or_default();
+        let earlier = before.map_or_default(refunds::listed);
         for refund in refunds::listed(order).iter() {
             let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, standing);
             // Book the change in this refund, but no more than `rest`. A failed refund that is

@@ -73,7 +73,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
 /// `at`. Creates them if needed.
 fn change(draft: &mut Draft<'_>, at: Millis, account: Account, apply: impl FnOnce(&mut Sums)) {
     let from = quarter_of(at);
-    let mut sums = draft.get::<Revenue>(from).map(|row| row.sums.clone()).unwrap_or_default();
+    let mut sums = draft.get::<Revenue>(from).map_or_default(|row| row.sums.clone());
     if sums.iter().all(|it| (it.0, it.1) != account) {
         sums.push((account.0, account.1, Sums::default()));
     }

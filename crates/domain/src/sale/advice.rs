@@ -89,7 +89,7 @@ pub(super) fn forgets_pre_order(view: &dyn RowSource, sale: &Sale) -> bool {
 }
 
 fn balances(view: &dyn RowSource, pool: PoolId) -> Balances {
-    view.get::<Pool>(pool).map(|it| it.balances).unwrap_or_default()
+    view.get::<Pool>(pool).map_or_default(|it| it.balances)
 }
 
 /// Returns whether buyers can get the product or one of its variants from general stock, once the product

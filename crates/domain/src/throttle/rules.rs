@@ -41,7 +41,7 @@ fn fail(draft: &mut Draft<'_>, command: LoginFail) -> Result<Done, Refusal> {
     let count = before.as_ref().map_or(0, |row| row.count).saturating_add(1);
     draft.put(LoginFailures {
         slot,
-        email: Some(email).filter(|_| before.is_none_or(|row| row.email == Some(email))),
+        email: if before.is_none_or(|row| row.email == Some(email)) { Some(email) } else { None },
         count,
         wait_until: wait_after(count).map(|wait_ms| now.plus(wait_ms)),
         ends_at: now.plus(LIFE_MS),

@@ -165,7 +165,7 @@ impl Rule for WebhookReplay {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
-        let removed = draft.get::<Retention>(()).map(|row| row.events).unwrap_or_default();
+        let removed = draft.get::<Retention>(()).map_or_default(|row| row.events);
         field::require(self.after >= EventPosition::end_of(removed), "/after", "expired")?;
         let is_past = self.after.revision <= draft.stamp().revision;
         field::require(is_past, "/after", "out_of_range")?;

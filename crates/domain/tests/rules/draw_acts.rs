@@ -104,7 +104,7 @@ impl Tried {
     #[track_caller]
     fn is(&mut self, drop: &mut Drop, action: Action, expected: &str) {
         let acts = |drop: &Drop| {
-            drop.shop.memory.get::<DrawActs>(SALE).map(|it| it.acts.clone()).unwrap_or_default()
+            drop.shop.memory.get::<DrawActs>(SALE).map_or_default(|it| it.acts.clone())
         };
         let before = acts(drop).len();
         let warned = warning(&drop.shop, ADMIN, action.clone());

@@ -102,7 +102,7 @@ pub(crate) fn assert_explained(memory: &Memory, step: &Step) {
     for change in &step.changes {
         let Some(order) = change.after.as_ref().and_then(Order::from_any) else { continue };
         let before = change.before.as_ref().and_then(Order::from_any);
-        let mut known = before.map(|it| Known::of(it)).unwrap_or_default();
+        let mut known = before.map_or_default(|it| Known::of(it));
         for event in &events {
             known.read(event, order);
         }

@@ -205,7 +205,7 @@ impl Seen {
     fn assert_stock(&self, memory: &Memory, context: &str) {
         for pool in memory.all::<Pool>() {
             let sale = if let PoolId::Sale(id) = pool.id { memory.sale(id) } else { None };
-            let variants = sale.map(|it| variant::all_of(memory, &it)).unwrap_or_default();
+            let variants = sale.map_or_default(|it| variant::all_of(memory, &it));
             let shown = variant::total(pool, &variants);
             assert_eq!(
                 self.stock[&pool.id],

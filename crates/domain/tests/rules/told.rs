@@ -167,7 +167,7 @@ fn require_paid(memory: &Memory, debts: &[Debt]) -> Verdict {
                         mailing.content,
                         Content::Message { .. } | Content::Entered | Content::SoldOut
                     );
-                    Some(mail.since).filter(|_| is_news)
+                    is_news.then_some(mail.since)
                 }
                 _ => Some(effect.row.created.revision),
             };

@@ -13,7 +13,7 @@ use super::row::{Kind, Row};
 use super::search::{Fit, Search};
 use super::table::{self, Table};
 
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// Parses CSV-like text into a table, using the separator whose header row best matches the
 /// expected columns.

@@ -205,7 +205,7 @@ impl<'l> Search<'l> {
     /// or else one that lists the expected columns.
     pub(super) fn failure(self) -> Fault {
         self.stopped.unwrap_or_else(|| {
-            let expected = self.layouts.first().map(names).unwrap_or_default();
+            let expected = self.layouts.first().map_or_default(names);
             Fault::of_file(Cause::NoHeader(expected))
         })
     }

@@ -304,13 +304,13 @@ impl LocalCluster {
     /// Returns the temporary directory with the nodes' logs and data. The path is empty after
     /// `keep`, or for a cluster from `start_in`.
     pub fn path(&self) -> PathBuf {
-        self.directory.as_ref().map(|d| d.path().to_owned()).unwrap_or_default()
+        self.directory.as_ref().map_or_default(|d| d.path().to_owned())
     }
 
     /// Prevents the deletion of the temporary directory, so that it stays as evidence. Returns its
     /// path, which is empty on a second call, or for a cluster from `start_in`.
     pub fn keep(&mut self) -> PathBuf {
-        self.directory.take().map(tempfile::TempDir::keep).unwrap_or_default()
+        self.directory.take().map_or_default(tempfile::TempDir::keep)
     }
 
     /// Returns an admin client for the node with index `at`, with the request timeout `limit`.
@@ -493,7 +493,7 @@ impl Drop for LocalCluster {
 fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
     let mut text = format!("cluster.name = \"{NAME}\"\ncluster.nodes = [\n");
     let mut nodes = Vec::new();
-    for (at, pair) in ports.chunks_exact(2).enumerate() {
+    for (at, pair) in ports.as_chunks::<2>().0.iter().enumerate() {
         let &[api, peer] = pair else { continue };
         let name = format!("n{}", at + 1);
         text.push_str(&entry(&name, [api, peer]));

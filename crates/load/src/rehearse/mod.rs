@@ -176,7 +176,7 @@ async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Re
         mail_socket.local_addr()?,
         secrets.path(),
     )?;
-    let mode = plan.scripts.map(|_| format!(" ({})", plan.opening.name())).unwrap_or_default();
+    let mode = plan.scripts.map_or_default(|_| format!(" ({})", plan.opening.name()));
     progress.say(&format!("starting {}{mode} ...", plan::counted(plan.nodes, "node")));
     let clock = (plan.opening == Opening::Draw).then_some(draw::TEST_CLOCK);
     let arguments: Vec<_> = arguments.iter().map(String::as_str).chain(clock).collect();

@@ -30,7 +30,7 @@ fn sealing_differs_and_detects_change() {
     let one = alice.seal_address(&address()).unwrap();
     let two = alice.seal_address(&address()).unwrap();
     assert_ne!(one, two);
-    assert!(alice.open_address::<Value>(&one).unwrap() == address());
+    assert_eq!(alice.open_address::<Value>(&one).unwrap(), address());
     for at in 0..one.0.len() {
         let mut changed = one.clone();
         changed.0[at] ^= 1;
@@ -105,7 +105,7 @@ fn the_whole_body_fits_a_sealed_value() {
         let body = with(bytes);
         let sealed = alice.seal_address(&body);
         if size(&body) <= SEALED_BYTES_MAX {
-            assert!(alice.open_address::<Value>(&sealed.unwrap()).unwrap() == body);
+            assert_eq!(alice.open_address::<Value>(&sealed.unwrap()).unwrap(), body);
             fits += 1;
         } else {
             assert_eq!(sealed, Err(SealError::TooLong));

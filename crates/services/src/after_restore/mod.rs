@@ -171,10 +171,7 @@ impl AfterRestore {
             lost_until,
             given_up_until: gives_up_the_rest.then_some(lost_until),
             is_rehearsal: stays_copy || self.purpose == RestorePurpose::Rehearsal,
-            accepted: rows
-                .get::<RestorePoint>(())
-                .map(|it| it.accepted.clone())
-                .unwrap_or_default(),
+            accepted: rows.get::<RestorePoint>(()).map_or_default(|it| it.accepted.clone()),
         };
         let command = Command::by_node(Action::RestorePointSet(RestorePointSet(point)));
         rows.level().has(Feature::Reopening).then_some(command)

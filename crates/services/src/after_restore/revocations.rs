@@ -312,5 +312,5 @@ impl Revocations {
 }
 
 fn keyring(rows: &dyn RowSource) -> Keyring {
-    rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
+    rows.get::<Keyring>(()).map_or_default(|row| (*row).clone())
 }

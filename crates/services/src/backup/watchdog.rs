@@ -102,7 +102,7 @@ impl<'a> Watchdog<'a> {
     }
 
     async fn watch_step(&self, began: Option<Instant>) -> Infallible {
-        let Some(began) = began else { return std::future::pending().await };
+        let Some(began) = began else { std::future::pending::<!>().await };
         sleep_until(began + STEP_TIME).await;
         let since = {
             let mut trouble = self.trouble.lock();

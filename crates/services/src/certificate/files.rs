@@ -91,7 +91,7 @@ impl TlsFiles {
     fn own(&self, usage: Usage, setting: &str) -> Result<(Entry, CertifiedKey), String> {
         let mut entries = read(&self.cert, usage)?;
         let text = read_private_key_file(&self.key).map_err(|error| {
-            let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+            let cause = error.source().map_or_default(|cause| format!(": {cause}"));
             format!("{setting}: {error}{cause}")
         })?;
         let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {

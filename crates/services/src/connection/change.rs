@@ -81,9 +81,9 @@ impl Connections {
         let mut warnings = Vec::new();
         let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
         let (if_version, since) =
-            row.as_ref().map(|it| (it.row.version, it.account_since)).unwrap_or_default();
+            row.as_ref().map_or_default(|it| (it.row.version, it.account_since));
         let (plain, left_behind) = if let Some(provider) = service.provider() {
-            let before = row.map(|row| self.open(&row)).unwrap_or_default();
+            let before = row.map_or_default(|row| self.open(&row));
             let keys = changed_keys(provider, before, change, self.node.log_time())?;
             let may_differ = change.new_account == Some(true);
             let account = self.providers.account_of(provider, &keys)?;
@@ -95,12 +95,12 @@ impl Connections {
             }
             (serde_json::to_vec(&keys), left_behind)
         } else if service == Service::Backup {
-            let before = row.map(|row| self.open(&row)).unwrap_or_default();
+            let before = row.map_or_default(|row| self.open(&row));
             let login;
             (login, warnings) = Box::pin(self.prepare_bucket(before, change)).await?;
             (serde_json::to_vec(&login), None)
         } else {
-            let login = changed_login(row.map(|row| self.open(&row)).unwrap_or_default(), change);
+            let login = changed_login(row.map_or_default(|row| self.open(&row)), change);
             login.route(self.mailer.configured())?.test().await.map_err(ChangeError::Failed)?;
             (serde_json::to_vec(&login), None)
         };

@@ -169,7 +169,7 @@ async fn check_ports(
     request: &JoinRequest,
 ) -> Result<Vec<String>, JoinError> {
     let ip = peer.ip();
-    let ports = ports.map(|it| [Some(it.https), it.http]).unwrap_or_default();
+    let ports = ports.map_or_default(|it| [Some(it.https), it.http]);
     let ports: Vec<u16> = ports.into_iter().flatten().collect();
     if let Some(port) = ports.iter().find(|port| request.busy.contains(port)) {
         let why = format!("port {port} of this host is in use: stop the program that has it");

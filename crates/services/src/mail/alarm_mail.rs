@@ -60,7 +60,7 @@ pub(crate) fn of_outage(
         vec![Block::Text(text!(locale, "mail-outage-intro", node = node, shop = name, at = at))];
     body.extend(alarms.iter().map(|alarm| describe(locale, shop, alarm)));
     body.push(Block::Text(text!(locale, "mail-outage-outro")));
-    let subject = alarms.first().map(|it| subject(locale, shop, it)).unwrap_or_default();
+    let subject = alarms.first().map_or_default(|it| subject(locale, shop, it));
     Email::new(recipient, locale, shop, subject, body)
 }
 

@@ -70,8 +70,12 @@ impl SmtpTransport {
     /// `domain` is the name that the client sends in `EHLO`.
     pub(super) fn new(options: &SmtpOptions, domain: &str) -> Result<Self, MailSetupError> {
         let login = login(options)?;
-        let file = Some(Path::new(&options.ca_file)).filter(|_| !options.ca_file.is_empty());
-        Self::with(options, domain, login, file.map(read_authorities).transpose()?)
+        let authorities = if options.ca_file.is_empty() {
+            None
+        } else {
+            Some(read_authorities(Path::new(&options.ca_file))?)
+        };
+        Self::with(options, domain, login, authorities)
     }
 
     /// Creates the transport with the given `(user, password)` and root certificates. Without
@@ -330,7 +334,7 @@ async fn quit(mut connection: AsyncSmtpConnection) {
 /// Converts an SMTP error into a `MailError`, based on the step at which it occurred.
 fn classify(step: Step, error: &Error) -> MailError {
     if let Some(code) = error.status().map(u16::from) {
-        let text = error.source().map(ToString::to_string).unwrap_or_default();
+        let text = error.source().map_or_default(ToString::to_string);
         return reply::classify(step, code, &text).with_reply_text(format!("{code} {text}"));
     }
     if let Some(cause) = io_cause(error) {

@@ -65,7 +65,7 @@ impl Site {
 }
 
 async fn member_addresses(node: &Node) -> Vec<IpAddr> {
-    let members = node.cluster(true).await.map(|it| it.members).unwrap_or_default();
+    let members = node.cluster(true).await.map_or_default(|it| it.members);
     members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok()).map(|it| it.ip()).collect()
 }
 

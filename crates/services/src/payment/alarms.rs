@@ -21,9 +21,8 @@ pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
     let payment = first.payment_id();
     let review = first.payment.extra.review?.as_str();
     let more = others(&page);
-    let remedy = review_remedy(first)
-        .map(|it| format!(". {}", it.trim_end_matches('.')))
-        .unwrap_or_default();
+    let remedy =
+        review_remedy(first).map_or_default(|it| format!(". {}", it.trim_end_matches('.')));
     Some(format!("{payment} needs a decision ({review}){more}{remedy}"))
 }
 

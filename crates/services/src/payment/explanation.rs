@@ -15,7 +15,10 @@ pub(super) fn of(body: &Value) -> Option<String> {
     let words =
         text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|it| !it.is_empty());
     let words: Vec<_> = words.map(|it| if is_private(it) { "[hidden]" } else { it }).collect();
-    Some(words.join(" ").chars().take(CHARS_MAX).collect()).filter(|_| !words.is_empty())
+    if words.is_empty() {
+        return None;
+    }
+    Some(words.join(" ").chars().take(CHARS_MAX).collect())
 }
 
 fn is_private(word: &str) -> bool {

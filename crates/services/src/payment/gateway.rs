@@ -373,11 +373,8 @@ impl fmt::Display for CallError {
 /// Returns what an order is called on the provider's pages and receipts: at most 100 characters,
 /// which is the limit of Toss.
 pub fn description(order: &Order) -> String {
-    let name = order
-        .lines
-        .first()
-        .map(|line| full_name(&line.name, &line.extra.options))
-        .unwrap_or_default();
+    let name =
+        order.lines.first().map_or_default(|line| full_name(&line.name, &line.extra.options));
     let name: String = name.chars().take(90).collect();
     match order.lines.as_slice() {
         [line] if line.quantity > 1 => format!("{name} × {}", line.quantity),

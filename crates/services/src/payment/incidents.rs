@@ -53,7 +53,7 @@ impl Notes {
     /// Records a failure with this code, and with the provider's explanation of the last request of the call
     /// that holds `permit`.
     pub(super) fn refused(&self, subject: &'static str, code: &str, permit: &Permit<'_>) {
-        let words = permit.explanation().map(|it| format!(": {it}")).unwrap_or_default();
+        let words = permit.explanation().map_or_default(|it| format!(": {it}"));
         self.0.lock().insert(subject, Some(plain_code(code) + &words));
     }
 
@@ -68,7 +68,7 @@ impl Notes {
 /// signals, and after five minutes for checkout faults that recur while a buyer waits. A missing
 /// webhook never expires.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
-    let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
+    let mut all = rows.get::<Incidents>(()).map_or_default(|all| all.0.clone());
     all.retain(|(at, it)| match &*it.subject {
         WEBHOOK => true,
         SKU | TOTAL | REFUSAL | VERSION | WAIT => now < at.plus(HOUR_MS / 12),

@@ -22,5 +22,5 @@ pub struct Paging {
 
 /// Returns the line that shows the next page's `--cursor`, or an empty string on the last page.
 pub fn next_page(cursor: Option<&str>) -> String {
-    cursor.map(|cursor| format!("next page: --cursor {cursor}\n")).unwrap_or_default()
+    cursor.map_or_default(|cursor| format!("next page: --cursor {cursor}\n"))
 }

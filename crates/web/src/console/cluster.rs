@@ -64,7 +64,7 @@ async fn invitations(v: &Visit) -> Markup {
     } else {
         None
     };
-    let all = listed.map(|it| it.data).unwrap_or_default();
+    let all = listed.map_or_default(|it| it.data);
     let rows = all.iter().map(|it| {
         [html! { samp { (it.id) } }, time(v, &it.expires_at), or_dash(it.used_by.as_ref())]
     });

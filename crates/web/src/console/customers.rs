@@ -41,7 +41,7 @@ pub(super) async fn of_ids(
     }
     let reveal = op::reveal_orders(&OrdersRevealRequest { order_ids, reason: None });
     Ok(match tokio::time::timeout(TIMEOUT, if_allowed(v, reveal)).await {
-        Ok(Ok(revealed)) => (revealed.map(|it| it.data).unwrap_or_default(), html! {}),
+        Ok(Ok(revealed)) => (revealed.map_or_default(|it| it.data), html! {}),
         _ => (Vec::new(), html! { p.waiting { (text!(v, "console-customers-unavailable")) } }),
     })
 }

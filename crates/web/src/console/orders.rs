@@ -155,7 +155,7 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
     let is_shown = |queue: &Queue| !is_search && filter.has(queue.query);
     let tab = |name, queues: &[Queue], counted: usize| Tab {
         name,
-        path: queues.iter().find(|queue| queue.is_offered(v)).map(Queue::path).unwrap_or_default(),
+        path: queues.iter().find(|queue| queue.is_offered(v)).map_or_default(Queue::path),
         count: tally(queues.iter().take(counted).map(|queue| (queue.count)(counts))),
         is_current: queues.iter().any(is_shown),
     };

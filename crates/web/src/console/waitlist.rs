@@ -39,7 +39,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
         return html! {};
     }
     let line = v.send(op::get_line(&sale.id).local()).await;
-    let lines = line.map(|line| line.lines).unwrap_or_default();
+    let lines = line.map_or_default(|line| line.lines);
     let named = v.query_param("variant");
     let chosen = lines.iter().find(|line| Some(&line.sale_id) == named.as_ref()).or(lines.first());
     let draw: Option<DrawBody> = match chosen {
@@ -108,7 +108,7 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) 
 
 /// Returns the translated state of a waitlist's draw, or an empty string if it has no draw.
 fn state(v: &Visit, line: &WaitlistBody) -> String {
-    line.draw.as_ref().map(|state| word(v, format!("line.{state}"))).unwrap_or_default()
+    line.draw.as_ref().map_or_default(|state| word(v, format!("line.{state}")))
 }
 
 fn variant_name(sale: &SaleBody, id: &str) -> Option<String> {

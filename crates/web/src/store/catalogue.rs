@@ -68,7 +68,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
                 }
                 ul.cards { @for product in listed { li { (product_card(v, product, &sales)) } } }
                 @if let Some(cursor) = &products.next_cursor {
-                    @let q = search.as_deref().map(url::encode).unwrap_or_default();
+                    @let q = search.as_deref().map_or_default(url::encode);
                     p { a.button.quiet href={ "/?q=" (q) "&cursor=" (url::encode(cursor)) } {
                         (text!(v, "catalogue-more-products"))
                     } }

@@ -164,7 +164,7 @@ impl Host {
     pub(super) fn has_bypassed_bucket(&self) -> bool {
         let request = format!("GET /metrics HTTP/1.1\r\nhost: {}\r\n\r\n", self.api);
         let response = HttpClient::new(RESPONSE_TIME).exchange(self.api, request.as_bytes());
-        let text = response.map(|(_, body)| body).unwrap_or_default();
+        let text = response.map_or_default(|(_, body)| body);
         String::from_utf8_lossy(&text).lines().any(|line| {
             line.starts_with("firstcome_bucket_bypassed_calls_total") && !line.ends_with(" 0")
         })

@@ -50,7 +50,7 @@ pub enum Nemesis {
 impl Nemesis {
     /// Returns its name on the command line.
     pub fn name(self) -> String {
-        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+        self.to_possible_value().map_or_default(|value| value.get_name().to_owned())
     }
 }
 

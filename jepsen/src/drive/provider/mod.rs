@@ -122,7 +122,7 @@ impl Provider {
     /// Waits until no confirmation and no refund is in progress.
     pub fn wait_until_idle(&self) {
         let until = locked(&self.state).toss.busy_until();
-        thread::sleep(until.map(time_until).unwrap_or_default());
+        thread::sleep(until.map_or_default(time_until));
     }
 
     /// What became of each confirmation.

@@ -99,7 +99,7 @@ fn refusals(evidence: &Evidence, spans: &Spans<'_>, finding: &mut Finding) {
             continue;
         };
         let own = spans.get(&(sale.whole.as_str(), customer.as_str()));
-        let own = own.map(Vec::as_slice).unwrap_or_default();
+        let own = own.map_or_default(Vec::as_slice);
         let Usage { units, unpaid_orders } = Usage::after(own, revision);
         let (code, has_cause) = match answer.refused() {
             Some(code @ "limit_reached") => (code, units + quantity > sale.limit),

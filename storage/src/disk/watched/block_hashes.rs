@@ -20,7 +20,9 @@ pub(super) fn hash(offset: u64, bytes: &[u8]) -> Vec<Hashed> {
     let offset = to_usize(offset);
     let first = offset.div_ceil(BLOCK_BYTES);
     let aligned = bytes.get(first * BLOCK_BYTES - offset..).unwrap_or_default();
-    (first..).zip(aligned.chunks_exact(BLOCK_BYTES).map(|block| xxh3_64(block).max(1))).collect()
+    (first..)
+        .zip(aligned.as_chunks::<BLOCK_BYTES>().0.iter().map(|block| xxh3_64(block).max(1)))
+        .collect()
 }
 
 #[derive(Debug, Default)]

@@ -226,7 +226,7 @@ fn a_history_that_is_raised_to_level_2_leads_to_the_recorded_hashes_and_snapshot
     other.install(&unhex("v2/snapshot.hex")).unwrap();
     assert_eq!(other.state.applied(), node.state.applied());
     assert_eq!(other.state.level(), Level::SECOND);
-    assert!(contents(&other.state) == contents(&node.state));
+    assert_eq!(contents(&other.state), contents(&node.state));
     node.close();
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
 }

@@ -77,7 +77,7 @@ impl History {
                         })
                     }
                     (_, capture) => said(Settlement::Refunded {
-                        provider_ref: capture.map(|it| it.provider_ref.clone()).unwrap_or_default(),
+                        provider_ref: capture.map_or_default(|it| it.provider_ref.clone()),
                     }),
                 }
             }

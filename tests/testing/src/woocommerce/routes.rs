@@ -33,7 +33,7 @@ impl Books {
         let is_ascii = |email: &Value| email.as_str().is_none_or(str::is_ascii);
         match (method, &path[..]) {
             ("GET", ["products"]) => {
-                let skus = query.get("sku").map(|it| it.to_lowercase()).unwrap_or_default();
+                let skus = query.get("sku").map_or_default(|it| it.to_lowercase());
                 let is_asked = |it: &&Value| {
                     let sku = it["sku"].as_str().unwrap_or_default().to_lowercase();
                     skus.is_empty() || skus.split(',').any(|it| it == sku)

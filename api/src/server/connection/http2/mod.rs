@@ -352,7 +352,7 @@ impl HttpBody for Lingering {
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.0.as_ref().map(Incoming::size_hint).unwrap_or_default()
+        self.0.as_ref().map_or_default(Incoming::size_hint)
     }
 }
 
@@ -402,7 +402,7 @@ impl HttpBody for Parts {
 
     fn size_hint(&self) -> SizeHint {
         let exact = self.body.size_hint().exact().map(|size| size + self.rest.len() as u64);
-        exact.map(SizeHint::with_exact).unwrap_or_default()
+        exact.map_or_default(SizeHint::with_exact)
     }
 }
 

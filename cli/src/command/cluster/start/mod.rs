@@ -52,7 +52,7 @@ async fn serve(args: &Args) -> anyhow::Result<Exit> {
     }
     let dir = args.dir.display();
     // The examples kill and remove another node than the one that the commands talk to.
-    let last = members.last().map(|(name, _)| name.clone()).unwrap_or_default();
+    let last = members.last().map_or_default(|(name, _)| name.clone());
     let (n1, first) = members.into_iter().next().unwrap_or_default();
     output::line(&format!(
         "\nIn another terminal:\n\n  \

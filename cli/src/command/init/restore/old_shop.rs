@@ -62,7 +62,7 @@ impl OldShop {
         connections: Connections,
         backup_dir: &str,
     ) -> Result<(SettingsFile, Option<BrowserPorts>), ExitError> {
-        let mut saved = self.host.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
+        let mut saved = self.host.as_ref().map_or_default(|it| it.settings.clone());
         // The settings keep the name that the shop had when its host was set up.
         if let Some(address) = self.names.as_ref().and_then(|it| it.address()) {
             let saved_url = saved.get("setup.url").and_then(|it| it.parse::<ShopUrl>().ok());
@@ -147,7 +147,7 @@ impl OldShop {
         cluster_uuid: &str,
         master: &MasterKey,
     ) -> Result<(), ExitError> {
-        let name = config.settings.shop_url().map(|it| it.host).unwrap_or_default();
+        let name = config.settings.shop_url().map_or_default(|it| it.host);
         let own = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
         let ips = addresses_of(&name, own.map(|it| it.ip()).as_slice()).await;
 

@@ -117,7 +117,7 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
     let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
-        .any(|(before, now)| now.sale == sale && before.map(count).unwrap_or_default() < count(now))
+        .any(|(before, now)| now.sale == sale && before.map_or_default(count) < count(now))
         || draft.written::<DrawPlace>().any(|(before, now)| {
             now.sale == sale && is_blocked(now) && !before.is_some_and(is_blocked)
         })

@@ -54,7 +54,7 @@ async fn take_steps() -> anyhow::Result<()> {
             // The benchmark waits for each answer, so this means that it has ended.
             _ = lines.next_line() => break,
         }
-        let tally = crowd.site.as_ref().map(|site| site.tally.take()).unwrap_or_default();
+        let tally = crowd.site.as_ref().map_or_default(|site| site.tally.take());
         output::line(&serde_json::to_string(&tally)?);
     }
     Ok(())

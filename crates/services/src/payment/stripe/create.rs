@@ -107,7 +107,7 @@ pub(super) fn unpayable(error: &ApiError) -> Option<Unpayable> {
 fn parameters(request: &ProviderRequest<'_>, buyer: &Buyer) -> Parameters {
     let order = request.order;
     let number = order.number().map(|it| it.to_string());
-    let suffix = number.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+    let suffix = number.as_ref().map_or_default(|it| format!(" ({it})"));
     let of_order = [
         ("description", Some(description(order) + &suffix)),
         ("receipt_email", buyer.email.clone()),

@@ -68,8 +68,9 @@ impl ProviderCall<'_> {
             buyer,
         };
         let answer = if matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll) {
+            let response = shop.ask(&request).await?;
             // The list of changed orders may have brought a newer state while this response was on its way.
-            Some(shop.ask(&request).await?).filter(|_| self.has_same_report(number, link))
+            if self.has_same_report(number, link) { Some(response) } else { None }
         } else {
             self.begun(Box::pin(shop.ask(&request))).await?
         };

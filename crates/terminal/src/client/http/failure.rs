@@ -62,7 +62,7 @@ pub(super) fn unreachable(node: &str, error: &(dyn std::error::Error + 'static))
              or choose another with --url\n  if a real shop is down, read `firstcome manual runbook` first"
         );
     }
-    let cause = causes.last().map(ToString::to_string).unwrap_or_default();
+    let cause = causes.last().map_or_default(ToString::to_string);
     let is_cut =
         matches!(kind, Some(io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset));
     if is_cut && node.starts_with("https://") {

@@ -91,7 +91,7 @@ impl Client {
         let answer = tokio::time::timeout(self.limit, answer).await;
         let answer = answer.map_err(|_| format!("no response from {node} in time"))??;
         let by_number = address.strip_prefix("localhost:").map(|port| format!("127.0.0.1:{port}"));
-        let proofs = answer.map(|NodeProofBody { proofs }| proofs).unwrap_or_default();
+        let proofs = answer.map_or_default(|NodeProofBody { proofs }| proofs);
         Ok([&address].into_iter().chain(&by_number).any(|address| {
             proofs.iter().any(|proof| Challenge { address, nonce: &nonce }.is_met(&token, proof))
         }))

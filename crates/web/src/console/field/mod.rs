@@ -165,9 +165,9 @@ impl Field {
             // Inputs have no milliseconds.
             (Kind::Time, Value::String(at)) => format!("{}Z", at.get(..19).unwrap_or(at)),
             (Kind::Price, _) => {
-                MoneyBody::deserialize(value).map(|it| decimal::price_text(&it)).unwrap_or_default()
+                MoneyBody::deserialize(value).map_or_default(|it| decimal::price_text(&it))
             }
-            (Kind::Percent, _) => value.as_u64().map(decimal::percent_text).unwrap_or_default(),
+            (Kind::Percent, _) => value.as_u64().map_or_default(decimal::percent_text),
             (Kind::VariantOptions, _) => {
                 options_text(&Options::deserialize(value).unwrap_or_default())
             }

@@ -66,7 +66,7 @@ fn notes(v: &Visit, done: &ImportBody) -> Markup {
         } else {
             lookup(v, &format!("import-note-{}", note.code))
         };
-        let title = note.column.as_ref().map(|it| format!("“{it}”: ")).unwrap_or_default();
+        let title = note.column.as_ref().map_or_default(|it| format!("“{it}”: "));
         [cell(note.line_ranges()), cell(text.map_or_else(|| note.detail.clone(), |it| title + &it))]
     });
     html! {

@@ -32,17 +32,15 @@ pub(super) fn empty(
 ) -> Markup {
     let default = |name: &str| match name {
         "now" => now.to_owned(),
-        "title" => product.map(|it| it.name.clone()).unwrap_or_default(),
-        "units" => {
-            product.map(|it| stocked::proposed(stock::total(it).available)).unwrap_or_default()
-        }
+        "title" => product.map_or_default(|it| it.name.clone()),
+        "units" => product.map_or_default(|it| stocked::proposed(stock::total(it).available)),
         "per_customer_limit" => "1".to_owned(),
         // Without one, a buyer can cancel and reserve again for as long as they like.
         "waitlist" => "true".to_owned(),
         "sale_only" => defaults(v, false).sale_only.to_string(),
         _ => grid::default_name(v, name).unwrap_or_default(),
     };
-    let mut copied = last.map(repeat::copied).unwrap_or_default();
+    let mut copied = last.map_or_default(repeat::copied);
     copied.retain(|_, text| !text.is_empty());
     let value = |name: &str| copied.get(name).cloned().unwrap_or_else(|| default(name));
     html! {

@@ -105,7 +105,7 @@ impl Plan {
             let name = new.name.clone().unwrap_or_default();
             (Subject::New(Box::new(new)), units, name)
         };
-        let pictures = product.map(|it| colours::entered(v, it, &mut errors)).unwrap_or_default();
+        let pictures = product.map_or_default(|it| colours::entered(v, it, &mut errors));
         let title = v.optional_form_value("title");
         let title =
             title.and_then(|it| errors.check("title", clean(v, &it, TITLE_CHARS_MAX, false)));

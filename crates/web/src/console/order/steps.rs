@@ -49,7 +49,7 @@ pub(super) fn render(
     let next = next_steps(order)
         .iter()
         .find_map(|next| buttons.iter().position(|(action, _)| *action == next));
-    let main = next.map(|at| buttons.remove(at).1).unwrap_or_default();
+    let main = next.map_or_default(|at| buttons.remove(at).1);
     let can_print =
         order.status == OrderStatus::Paid && has_parcel(order) && order.allows(&OrderAction::Ship);
     let menu = html! {

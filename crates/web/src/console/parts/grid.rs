@@ -39,7 +39,7 @@ impl<'o> Grid<'o> {
     pub(in crate::console) fn render(&self, cell: impl Fn(usize) -> Markup) -> Markup {
         let row = |row: usize| {
             let variants = (0..self.columns.len()).map(|column| self.variant_at(row, column));
-            variants.map(|variant| variant.map(&cell).unwrap_or_default()).collect()
+            variants.map(|variant| variant.map_or_default(&cell)).collect()
         };
         let columns: Vec<_> = self.columns.iter().map(|name| html! { (name) }).collect();
         let rows = self

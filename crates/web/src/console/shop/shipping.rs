@@ -32,7 +32,7 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
         None => format!("{} {}", decimal::price_text(price), price.currency),
     };
     let stored = shop.shipping.iter().map(|rule| {
-        let free_from = rule.free_from.as_ref().map(price).unwrap_or_default();
+        let free_from = rule.free_from.as_ref().map_or_default(price);
         let rate = rule.tax_basis_points.map(|rate| decimal::percent_text(rate.into()));
         [rule.countries.join(", "), price(&rule.fee), free_from, rate.unwrap_or_default()]
     });

@@ -20,7 +20,7 @@ pub(in crate::store) fn of_line(
     line: &str,
 ) -> Markup {
     let variant = sale.variants.iter().find(|it| it.sale_id == line);
-    gallery(v, product, variant.map(|it| it.images.as_slice()).unwrap_or_default(), None)
+    gallery(v, product, variant.map_or_default(|it| it.images.as_slice()), None)
 }
 
 /// Renders the pictures of the colour that the offer shows. Those of the other colours are in
@@ -38,7 +38,7 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
     }
     // Until a variant is chosen, a product without pictures shows those of its first.
     let first = offer.variants.first().filter(|_| product.image_url.is_none());
-    let shown = offer.shown().or(first).map(|it| it.images).unwrap_or_default();
+    let shown = offer.shown().or(first).map_or_default(|it| it.images);
     let ids = sets.iter().find(|set| set.0 == shown).map(|set| set.1.join(" "));
     html! {
         (gallery(v, product, shown, ids.as_deref()))

@@ -188,7 +188,7 @@ impl<'a> Offer<'a> {
 
     /// Returns whether choosing a variant would change the pictures on the page.
     pub(super) fn has_other_pictures(&self, variant: &Variant<'_>) -> bool {
-        variant.images != self.shown().map(|it| it.images).unwrap_or_default()
+        variant.images != self.shown().map_or_default(|it| it.images)
     }
 
     /// Returns the URL that shows this page again, with a variant chosen.

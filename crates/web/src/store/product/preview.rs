@@ -36,7 +36,7 @@ pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_
 /// never mentions stock, because apps cache previews for days.
 fn timing(v: &Visit, sale: &SaleBody) -> String {
     let time = |at: &str| {
-        rfc3339::parse(at).map(|it| v.locale.date_time(it.get(), &v.shop.zone)).unwrap_or_default()
+        rfc3339::parse(at).map_or_default(|it| v.locale.date_time(it.get(), &v.shop.zone))
     };
     match sale.state {
         SaleState::Closed | SaleState::Discontinued => text!(v, "catalogue-this-sale-is-over"),

@@ -31,7 +31,7 @@ pub fn check(evidence: &Evidence) -> Finding {
 fn end_of_load(history: &History) -> Duration {
     let events = &history.faults;
     let done = events.iter().find(|it| [RECOVERED, NOT_RECOVERED].contains(&it.f.as_str()));
-    done.or(events.last()).map(time).unwrap_or_default()
+    done.or(events.last()).map_or_default(time)
 }
 
 /// Returns each change of a node's state that a probe saw, with its time.

@@ -90,7 +90,7 @@ impl Client {
         query: &[(&str, &str)],
     ) -> Value {
         let response = self.read(permit, route, query).await.ok();
-        response.filter(|it| it.status.is_success()).map(|it| it.body).unwrap_or_default()
+        response.filter(|it| it.status.is_success()).map_or_default(|it| it.body)
     }
 
     /// Sends a `GET` to an API route. If the reply is a redirect, or a 200 or 404 without JSON,
