@@ -1,6 +1,6 @@
 //! Alerts, the dashboard and the operator's pages name metrics and pages that exist.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::files::{pages, read};
@@ -29,12 +29,37 @@ fn monitoring_names_only_metrics_that_a_cluster_has() {
     let mut texts = queries();
     texts.push(read(ALERTS));
     // Elsewhere, such words are also crates, cookies and packages.
-    let is_for_operators = |page: &&PathBuf| page.to_string_lossy().starts_with("docs/operate");
+    let is_for_operators = |page: &&PathBuf| {
+        ["docs/operate", "docs/reference", "docs/runbook"].iter().any(|it| page.starts_with(it))
+    };
     texts.extend(pages().iter().filter(is_for_operators).map(read));
     let wanted: BTreeSet<_> = texts.iter().flat_map(|text| named(text)).collect();
     let unknown: Vec<_> = wanted.difference(&known).collect();
     assert!(wanted.len() > 30, "{wanted:?}");
     assert!(unknown.is_empty(), "no node has {unknown:?}");
+}
+
+/// Returns the type and the help text of each metric in the output of `/metrics`, by its name.
+fn described(metrics: &str) -> BTreeMap<&str, (&str, &str)> {
+    let mut described = BTreeMap::<_, (_, _)>::new();
+    for line in metrics.lines() {
+        match line.splitn(4, ' ').collect::<Vec<_>>()[..] {
+            ["#", "TYPE", name, kind] => described.entry(name).or_default().0 = kind,
+            ["#", "HELP", name, help] => described.entry(name).or_default().1 = help,
+            _ => {}
+        }
+    }
+    described
+}
+
+#[test]
+fn the_manual_lists_every_metric_with_its_help_text() {
+    let metrics = Scrape::after_a_sale().leader;
+    let mut table = vec!["| Metric | Type | Meaning |\n|---|---|---|\n".to_owned()];
+    for (name, (kind, help)) in described(&metrics) {
+        table.push(format!("| `{name}` | {kind} | {help} |\n"));
+    }
+    firstcome_testing::reference::check("metrics", &table.concat());
 }
 
 #[test]

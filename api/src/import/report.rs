@@ -191,7 +191,7 @@ impl Report {
             .map(|(line, code)| RefusedLine { line, code: code.as_str().into() });
         let notes = notes.into_iter().map(|((note, column), lines)| {
             let detail = Locale::ENGLISH.lookup(&format!("word-import-note-{}", note.code()), None);
-            let title = column.as_ref().map(|title| format!("\"{title}\": ")).unwrap_or_default();
+            let title = column.as_ref().map_or_default(|title| format!("\"{title}\": "));
             let detail = title + &detail.unwrap_or_default();
             ImportNote {
                 code: note.code().into(),

@@ -33,7 +33,8 @@ const ORDER: Column = Column::new("order_id", &[
     "고객주문번호", "쇼핑몰주문번호", "customer order number", "주문 ID", "order number",
     "order no", "order nr", "order", "주문번호", "주문", "상품주문번호", "order reference",
     "order ref", "customer reference", "reference", "reference number", "reference no",
-]);
+])
+.means("An order's ID or number, which may stand among other words or have a suffix such as `-1`.");
 #[rustfmt::skip]
 const TRACKING_NO: Column = Column::new("tracking_no", &[
     "tracking number", "tracking nr", "tracking num", "tracking code", "tracking id", THEN,
@@ -41,15 +42,17 @@ const TRACKING_NO: Column = Column::new("tracking_no", &[
     "waybill", "waybill number", "waybill no", "awb", "awb number", "awb no", THEN,
     "consignment number", "parcel number", "shipment number", THEN,
     "운송장번호", "송장번호", "운송장", "송장", "등기번호", "택배송장번호", THEN, "배송번호",
-]).if_several(Several::MustAgree);
+]).if_several(Several::MustAgree)
+.means("The tracking number.");
 #[rustfmt::skip]
 const CARRIER: Column = Column::words("carrier", &[
     "carrier name", "courier", "courier name", "shipping carrier", "shipping company",
     "shipping provider", "tracking company", "delivery company", "택배사", "택배사명", "택배회사",
     "배송사", "배송업체", "운송사",
-]);
+])
+.means("Optional. Buyers get a tracking link if it is the whole name of a known carrier, such as DHL, UPS or Royal Mail.");
 /// A courier's sheet, or an export of orders, has many more columns.
-const LAYOUTS: &[Layout] = &[Layout {
+pub(crate) const LAYOUTS: &[Layout] = &[Layout {
     required: &[ORDER, TRACKING_NO],
     optional: &[CARRIER],
     ignored: &[],

@@ -128,7 +128,6 @@ mod tests {
     /// So no permission changes unnoticed. `UPDATE_GOLDENFILES=1` rewrites the table.
     #[test]
     fn every_route_declares_permission() {
-        const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/permissions.md");
         const HEAD: &str = "| Permission | Routes |\n|---|---|\n";
         let mut routes = BTreeMap::<_, BTreeSet<_>>::new();
         for Spec { permission, operation, .. } in specs().into_iter().filter(|spec| !spec.hidden) {
@@ -142,14 +141,8 @@ mod tests {
                 routes.iter().map(|(path, verb)| format!("`{verb} {path}`")).collect();
             format!("| `{permission}` | {} |\n", routes.join(", "))
         });
-        let page = std::fs::read_to_string(PAGE).unwrap();
         let table = rows.collect::<Vec<_>>().concat();
-        let (intro, recorded) = page.split_once(HEAD).unwrap();
-        if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
-            std::fs::write(PAGE, [intro, HEAD, &table].concat()).unwrap();
-        } else {
-            assert_eq!(recorded, table);
-        }
+        firstcome_testing::reference::check("permissions", &[HEAD, &table].concat());
         let used: BTreeSet<_> = routes.into_keys().collect();
         let all: BTreeSet<_> =
             Permission::ALL.iter().map(|permission| permission.as_str()).collect();
@@ -258,7 +251,7 @@ mod tests {
     fn a_field_that_needs_a_feature_is_a_field_of_its_operation() {
         let (specs, document) = document();
         for spec in specs {
-            let body = spec.body().map(|(_, schema)| (schema.name)()).unwrap_or_default();
+            let body = spec.body().map_or_default(|(_, schema)| (schema.name)());
             let fields = &document["components"]["schemas"][&*body]["properties"];
             for name in spec.operation.features.iter().flat_map(|(_, names)| *names) {
                 let is_known =

@@ -3,6 +3,7 @@
 pub mod fixture;
 pub mod history;
 pub mod memory;
+pub mod reference;
 pub mod samples;
 pub mod script;
 pub mod woocommerce;

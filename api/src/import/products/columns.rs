@@ -9,7 +9,8 @@ use crate::request::sheet::{self, Column, Layout, MAPPING_HINT, Several, THEN, T
 const NAME: Column = Column::words("name", &[
     "product name", "title", "product title", "item name", "product", "item",
     "상품명", "상품 이름", "제품명", "품명", "품목명", "이름", "상품", "제품", "품목",
-]);
+])
+.means("The product's name. A new product needs it.");
 #[rustfmt::skip]
 const PRICE: Column = Column::number("price", &[
     "selling price", "sale price", "sales price",
@@ -18,15 +19,18 @@ const PRICE: Column = Column::number("price", &[
     "price KRW", "price EUR", "price USD", "price GBP", "price JPY",
     "가격", "상품 가격", "단가", "가격 원", "단가 원", "가격 KRW", THEN,
     "금액",
-]).if_several(Several::MustAgree);
-const ID: Column = Column::new("product_id", &["상품 ID"]);
+]).if_several(Several::MustAgree)
+.means("The price. If it names no currency, that comes from the `currency` column, from a title such as `Price (EUR)`, or from the shop.");
+const ID: Column = Column::new("product_id", &["상품 ID"]).means("The ID of a product to update.");
 #[rustfmt::skip]
 const SKU: Column = Column::new("sku", &[
     "sku code", "product code", "item code", "article number", "item number",
     "상품 코드", "판매자 상품 코드", "자체 상품 코드", "품목 코드", "제품 코드", "품번",
-]).minor();
+]).minor()
+.means("The article number, which also identifies a product to update.");
 
-pub(super) const CURRENCY: Column = Column::new("currency", &["currency code", "통화", "화폐"]);
+pub(super) const CURRENCY: Column = Column::new("currency", &["currency code", "통화", "화폐"])
+    .means("The currency of prices that name none.");
 /// The columns of the name and the value of each option.
 pub(super) const OPTION_COLUMNS: [(&str, &str); 3] = [
     ("option1_name", "option1_value"),
@@ -47,36 +51,58 @@ macro_rules! layout {
                     "stock quantity", "stock qty", "inventory", "inventory quantity",
                     "재고", "재고 수량", "재고량", "재고 개", THEN,
                     "quantity", "qty", "available", "수량", "수량 개", THEN, "units",
-                ]).if_several(Several::MustAgree),
+                ]).if_several(Several::MustAgree)
+                .means("The units of a new product. An update never changes stock."),
                 Column::words("description", &[
                     "product description", "desc", "details", "설명", "상품 설명", "상세 설명",
-                ]).minor(),
+                ]).minor()
+                .means("The description."),
                 Column::new("image_url", &[
                     "image", "image link", "picture", "picture url", "photo", "photo url",
                     "이미지", "이미지 URL", "이미지 주소", "대표 이미지", "사진", "사진 주소",
-                ]).minor(),
+                ]).minor()
+                .means("The address of a picture."),
                 // What a variant without a price costs more than its parent.
-                Column::number("surcharge", &[]),
-                Column::new("no_shipping", &["배송 없음", "배송 불필요"]),
-                Column::new("requires_shipping", &["needs shipping", "배송 필요"]),
-                Column::new("waitlist", &["waiting list", "대기", "대기열", "대기 목록", "대기 명단"]),
-                Column::new("returnable", &["반품 가능", "반품 가능 여부"]),
-                Column::new("ships_from", &["발송 시작일", "배송 시작일", "발송 예정일"]),
-                Column::new("cancel_until", &["취소 기한"]),
+                Column::number("surcharge", &[])
+                    .means("For a variant without a price, the amount to add to its product's price."),
+                Column::new("no_shipping", &["배송 없음", "배송 불필요"])
+                    .means("Yes or no. By default, a new product needs shipping."),
+                Column::new("requires_shipping", &["needs shipping", "배송 필요"])
+                    .means("The opposite of `no_shipping`."),
+                Column::new("waitlist", &["waiting list", "대기", "대기열", "대기 목록", "대기 명단"])
+                    .means("Whether buyers can join a waitlist."),
+                Column::new("returnable", &["반품 가능", "반품 가능 여부"])
+                    .means("Yes or no. By default, a new product is returnable."),
+                Column::new("ships_from", &["발송 시작일", "배송 시작일", "발송 예정일"])
+                    .means("The day from which a pre-order ships."),
+                Column::new("cancel_until", &["취소 기한"])
+                    .means("The time until which buyers can cancel."),
                 DRAFT,
                 PUBLISHED,
-                Column::new("sale_only", &["판매 전용"]),
-                Column::new("status", &["판매 상태"]),
-                Column::new("tax_basis_points", &[]),
-                Column::new("tax_rate", &["vat rate", "세율", "부가세율"]),
-                Column::new("parent_id", &["parent", "parent sku", "상위 상품", "상위 상품 코드"]),
-                Column::new("options", &["option", "variant", "옵션"]),
-                Column::new("option1_name", &["option name 1", "product option name 1", "option name", "옵션명", "옵션명 1", "옵션 1 이름"]),
-                Column::new("option1_value", &["option value 1", "product option description 1", "option value", "옵션값", "옵션값 1", "옵션 1 값"]),
-                Column::new("option2_name", &["option name 2", "product option name 2", "옵션명 2", "옵션 2 이름"]),
-                Column::new("option2_value", &["option value 2", "product option description 2", "옵션값 2", "옵션 2 값"]),
-                Column::new("option3_name", &["option name 3", "product option name 3", "옵션명 3", "옵션 3 이름"]),
-                Column::new("option3_value", &["option value 3", "product option description 3", "옵션값 3", "옵션 3 값"]),
+                Column::new("sale_only", &["판매 전용"])
+                    .means("Whether the product can be ordered only in a sale."),
+                Column::new("status", &["판매 상태"])
+                    .means("`available`, `draft` or `discontinued`."),
+                Column::new("tax_basis_points", &[])
+                    .means("The tax rate, written as `1900`."),
+                Column::new("tax_rate", &["vat rate", "세율", "부가세율"])
+                    .means("The tax rate, written as `19%`."),
+                Column::new("parent_id", &["parent", "parent sku", "상위 상품", "상위 상품 코드"])
+                    .means("The ID or SKU of the product that a variant belongs to. Without it, variants with the same name form one product."),
+                Column::new("options", &["option", "variant", "옵션"])
+                    .means("A variant's options, such as `Colour: Red, Size: 42`. Put a backslash before any comma, semicolon, colon, equals sign or backslash that is part of a value."),
+                Column::new("option1_name", &["option name 1", "product option name 1", "option name", "옵션명", "옵션명 1", "옵션 1 이름"])
+                    .means("The name of the first option, instead of `options`."),
+                Column::new("option1_value", &["option value 1", "product option description 1", "option value", "옵션값", "옵션값 1", "옵션 1 값"])
+                    .means("Its value."),
+                Column::new("option2_name", &["option name 2", "product option name 2", "옵션명 2", "옵션 2 이름"])
+                    .means("The name of the second option."),
+                Column::new("option2_value", &["option value 2", "product option description 2", "옵션값 2", "옵션 2 값"])
+                    .means("Its value."),
+                Column::new("option3_name", &["option name 3", "product option name 3", "옵션명 3", "옵션 3 이름"])
+                    .means("The name of the third option."),
+                Column::new("option3_value", &["option value 3", "product option description 3", "옵션값 3", "옵션 3 값"])
+                    .means("Its value."),
             ],
             ignored: &["held", "sold", "scrapped", "created_at"],
             ignores_others: true,

@@ -104,8 +104,8 @@ impl Entry {
             self.description.clone().unwrap_or_default(),
             self.image_url.clone().unwrap_or_default(),
             is_on("no_shipping").to_string(),
-            self.price.map(|price| price.amount.to_string()).unwrap_or_default(),
-            self.price.map(|price| price.currency.as_str().to_owned()).unwrap_or_default(),
+            self.price.map_or_default(|price| price.amount.to_string()),
+            self.price.map_or_default(|price| price.currency.as_str().to_owned()),
             self.stock.unwrap_or_default().to_string(),
             is_on("waitlist").to_string(),
         ];

@@ -37,7 +37,7 @@ use crate::problem::{Code, Problem};
 use crate::request::sheet::{self, Layout};
 use crate::response::success::ApiResponse;
 
-const LAYOUTS: &[Layout] =
+pub(crate) const LAYOUTS: &[Layout] =
     &[columns::BY_NAME, columns::BY_ID, columns::BY_SKU, shopify::LAYOUT, woocommerce::LAYOUT];
 /// Indexes into [`LAYOUTS`].
 const SHOPIFY: usize = 3;

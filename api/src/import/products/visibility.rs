@@ -10,12 +10,14 @@ pub(super) const PUBLISHED: Column = Column::new("published", &[
     "visibility in catalog", "visibility in catalogue", "active", "is active", "enabled", "public",
     "listed", "live", "online", "for sale",
     "게시됨", "발행됨", "공개", "공개 여부", "노출", "노출 여부", "진열 상태", "판매 여부",
-]).if_several(Several::All);
+]).if_several(Several::All)
+.means("The opposite of `draft`. If any such column hides a product, it becomes a draft. A hidden variant is discontinued.");
 #[rustfmt::skip]
 pub(super) const DRAFT: Column = Column::new("draft", &[
     "is draft", "hidden", "is hidden", "hide", "private", "unpublished", "inactive", "disabled",
     "archived", "discontinued", "초안", "임시 저장", "비공개", "숨김",
-]).if_several(Several::All);
+]).if_several(Several::All)
+.means("Whether the product is a draft, which buyers cannot see.");
 
 const SHOWN: &str =
     "published visible catalog active enabled public listed live online 공개 노출 진열함";

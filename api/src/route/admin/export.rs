@@ -26,6 +26,7 @@ use firstcome_storage::query::{Direction, OrderCursor};
 use futures_util::{Stream, StreamExt as _, stream};
 
 use super::audit::{REASON_CHARS_MAX, customer_of};
+use super::export_columns::{ExportColumn, titles};
 use super::order_columns::{DOOR, OrderColumns, PARCEL, door_list_rows, parcel};
 use super::order_filter::{FILTERS, OrderSearch, PACKED, PRE_ORDER};
 use super::{label_export, ledger};
@@ -73,43 +74,43 @@ pub(super) const EXPORT: Spec = Spec {
     ..Spec::GET
 };
 
-const PRODUCT_COLUMNS: [&str; 22] = [
-    "product_id",
-    "name",
-    "price",
-    "status",
-    "available",
-    "held",
-    "sold",
-    "scrapped",
-    "no_shipping",
-    "waitlist",
-    "description",
-    "image_url",
-    "created_at",
-    "returnable",
-    "ships_from",
-    "sku",
-    "parent_id",
-    "options",
-    "draft",
-    "sale_only",
-    "tax_basis_points",
-    "cancel_until",
+pub(super) const PRODUCT_COLUMNS: [ExportColumn; 22] = [
+    ("product_id", "The product's ID."),
+    ("name", "The product's name."),
+    ("price", "The price, with its currency."),
+    ("status", "The product's status."),
+    ("available", "Units of its general stock that can be ordered."),
+    ("held", "Units in unpaid orders."),
+    ("sold", "Units in paid orders."),
+    ("scrapped", "Units that were written off."),
+    ("no_shipping", "Whether it is sold without shipping."),
+    ("waitlist", "Whether buyers can join a waitlist."),
+    ("description", "The description."),
+    ("image_url", "The address of a linked picture."),
+    ("created_at", "When the product was created."),
+    ("returnable", "Whether buyers can return it."),
+    ("ships_from", "The day from which a pre-order ships."),
+    ("sku", "The article number."),
+    ("parent_id", "The product that a variant belongs to."),
+    ("options", "A variant's options."),
+    ("draft", "Whether it is a draft, which buyers cannot see."),
+    ("sale_only", "Whether it can be ordered only in a sale."),
+    ("tax_basis_points", "Its own tax rate, if it has one: `1900` is 19 %."),
+    ("cancel_until", "The time until which buyers can cancel."),
 ];
-const LEDGER_COLUMNS: [&str; 12] = [
-    "revision",
-    "offset",
-    "decided_at",
-    "pool",
-    "from",
-    "to",
-    "quantity",
-    "reason",
-    "order_id",
-    "peer",
-    "actor",
-    "note",
+pub(super) const LEDGER_COLUMNS: [ExportColumn; 12] = [
+    ("revision", "The log entry that moved the units."),
+    ("offset", "The position within that entry, from 0."),
+    ("decided_at", "When the units moved."),
+    ("pool", "The product or sale whose stock changed."),
+    ("from", "The stock account that shrank."),
+    ("to", "The stock account that grew."),
+    ("quantity", "The number of units."),
+    ("reason", "Why they moved."),
+    ("order_id", "The order that moved them, if any."),
+    ("peer", "The other product or sale, if they moved between two."),
+    ("actor", "The user who moved them, or `node` for a timer."),
+    ("note", "The note of staff."),
 ];
 
 routes! {
@@ -149,7 +150,7 @@ routes! {
 /// to the revision at which the export began, and returns the next position, or `None` at the end.
 pub(super) async fn file<P: Send + 'static>(
     call: Call,
-    columns: Vec<&'static str>,
+    columns: Vec<ExportColumn>,
     page: impl FnMut(&Call, Revision, Option<P>, &mut Sheet) -> io::Result<Option<P>> + Send + 'static,
 ) -> Result<ApiResponse, Problem> {
     let place = call.app.streams.enter(call.caller, call.address)?;
@@ -161,7 +162,7 @@ pub(super) async fn file<P: Send + 'static>(
 fn stream_file<P: Send + 'static>(
     call: Call,
     (place, until): (impl Send + 'static, Revision),
-    columns: Vec<&'static str>,
+    columns: Vec<ExportColumn>,
     mut page: impl FnMut(&Call, Revision, Option<P>, &mut Sheet) -> io::Result<Option<P>>
     + Send
     + 'static,
@@ -173,7 +174,7 @@ fn stream_file<P: Send + 'static>(
             let Some(after) = next else { return Ok(None) };
             let mut sheet = Sheet::new();
             if let Some(columns) = head.take() {
-                sheet.line(columns.into_iter().map(Cow::Borrowed))?;
+                sheet.line(titles(&columns).into_iter().map(Cow::Borrowed))?;
             }
             let next = page(&call, until, after, &mut sheet)?;
             let part = Bytes::from(sheet.into_bytes()?);
@@ -212,7 +213,7 @@ async fn orders(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::field("/query/reason", "invalid", "is only for addresses=true"));
     }
     let kind = FileKind { layout, has_numbers: false };
-    order_file(call, search, kind, layout.names(), move |order, customer| {
+    order_file(call, search, kind, layout.columns(), move |order, customer| {
         layout.lines(order, customer)
     })
     .await
@@ -243,7 +244,7 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
     let layout = OrderColumns { with_addresses: true, is_for_labels: false };
     let kind = FileKind { layout, has_numbers: false };
     order_file(call, search, kind, DOOR.to_vec(), move |order, customer| {
-        customer.map(|it| door_list_rows(order, sale, it)).unwrap_or_default()
+        customer.map_or_default(|it| door_list_rows(order, sale, it))
     })
     .await
 }
@@ -264,7 +265,7 @@ async fn order_file(
     call: Call,
     mut search: OrderSearch,
     FileKind { layout, has_numbers }: FileKind,
-    columns: Vec<&'static str>,
+    columns: Vec<ExportColumn>,
     lines: impl Fn(&Order, Option<&OrderCustomerBody>) -> Vec<Vec<Cow<'static, str>>> + Send + 'static,
 ) -> Result<ApiResponse, Problem> {
     let OrderColumns { with_addresses, is_for_labels } = layout;
@@ -347,8 +348,11 @@ fn audit_entry(call: &Call, search: OrderSearch) -> Result<AddressExport, Proble
         "placed_after",
         "placed_before",
     ];
-    let status = search.filter.status.map(Status::as_str);
-    let value = |name| call.query.get(name).or(status.filter(|_| name == "status"));
+    // The export of parcels sets the status itself, so the query does not have it.
+    let value = |name: &str| match call.query.get(name) {
+        None if name == "status" => search.filter.status.map(Status::as_str),
+        given => given,
+    };
     let named = named.into_iter().filter_map(|name| Some((name, value(name)?.to_owned())));
     let filters: Vec<_> = named
         .chain(customer)

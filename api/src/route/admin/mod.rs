@@ -7,9 +7,12 @@ pub(crate) mod archive;
 pub(crate) mod audit;
 pub(crate) mod checkout_test;
 pub(crate) mod clock;
+#[cfg(test)]
+mod columns_page;
 pub(crate) mod effect;
 pub(crate) mod event;
 pub(crate) mod export;
+mod export_columns;
 pub(crate) mod extension;
 pub(crate) mod image;
 pub(crate) mod import;

@@ -18,6 +18,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use super::export::{EXPORT, file};
+use super::export_columns::ExportColumn;
 use super::revenue::{day_in, zone_of};
 use super::transaction::{self, Place, signed};
 use crate::openapi::spec::{Form, Parameter, parameter};
@@ -37,20 +38,23 @@ const QUERY: &[Parameter] = &[parameter(
     "A month such as `2026-12`, in the shop's time zone; by default the current one.",
 )];
 
-const COLUMNS: [&str; 13] = [
-    "month",
-    "currency",
-    "tax_country",
-    "tax_basis_points",
-    "sales_net",
-    "sales_tax",
-    "sales_gross",
-    "refunds_net",
-    "refunds_tax",
-    "refunds_gross",
-    "net",
-    "tax",
-    "gross",
+pub(super) const COLUMNS: [ExportColumn; 13] = [
+    ("month", "The month, such as `2026-12`, in the shop's time zone."),
+    ("currency", "The currency of the amounts."),
+    ("tax_country", "The country whose tax applies."),
+    (
+        "tax_basis_points",
+        "The tax rate: `1900` is 19 %. It is empty in the row for part payments, overpayments, late payments and chargebacks.",
+    ),
+    ("sales_net", "Sales without tax."),
+    ("sales_tax", "The tax of the sales."),
+    ("sales_gross", "Sales with tax."),
+    ("refunds_net", "Refunds without tax."),
+    ("refunds_tax", "The tax of the refunds."),
+    ("refunds_gross", "Refunds with tax."),
+    ("net", "Sales and refunds together, without tax."),
+    ("tax", "The tax of both."),
+    ("gross", "Both together, with tax."),
 ];
 
 routes! {

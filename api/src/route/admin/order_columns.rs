@@ -13,84 +13,112 @@ use firstcome_domain::order::{Line, Order};
 use firstcome_domain::payment::{Provider, refunds};
 use firstcome_domain::stock::PoolId;
 
+use super::export_columns::{ExportColumn, titles};
 use crate::request::sheet::{optional, text};
 
 type Cell = Cow<'static, str>;
 
-const ORDER: [&str; 14] = [
-    "order_id",
-    "status",
-    "placed_at",
-    "ticket",
-    "customer_id",
-    "product_id",
-    "sale_id",
-    "name",
-    "quantity",
-    "unit_price",
-    "order_total",
-    "payment_id",
-    "tracking_no",
-    "entered_at",
+const ORDER: [ExportColumn; 14] = [
+    ("order_id", "The order's ID."),
+    ("status", "The order's status."),
+    ("placed_at", "When the order was placed."),
+    ("ticket", "The log entry that decided the order."),
+    ("customer_id", "The buyer's ID."),
+    ("product_id", "The ID of the line's product."),
+    ("sale_id", "The ID of the line's sale, if it has one."),
+    ("name", "The product's name."),
+    (
+        "quantity",
+        "The line's units. A file of paid orders with addresses leaves out refunded ones.",
+    ),
+    ("unit_price", "The price of one unit, with its currency."),
+    (
+        "order_total",
+        "The order's total, with its currency. It repeats on every row, so do not sum it.",
+    ),
+    ("payment_id", "The ID of the order's payment."),
+    ("tracking_no", "The parcel's tracking number."),
+    ("entered_at", "When the order got its status."),
 ];
-const ADDRESS: [&str; 8] =
-    ["recipient", "phone", "country", "postcode", "region", "city", "line1", "line2"];
-const BOOKKEEPING: [&str; 24] = [
-    "number",
-    "test",
-    "payment_status",
-    "paid_at",
-    "provider",
-    "provider_ref",
-    "currency",
-    "unit_amount",
-    "line_total",
-    "order_amount",
-    "paid_amount",
-    "refunded_amount",
-    "owed_amount",
-    "refunded_quantity",
-    "remaining_quantity",
-    "carrier",
-    "sku",
-    "options",
-    "tax_basis_points",
-    "subtotal",
-    "shipping",
-    "tax",
-    "refunded_tax",
-    "net_tax",
+const ADDRESS: [ExportColumn; 8] = [
+    ("recipient", "The recipient's name."),
+    ("phone", "The recipient's phone number."),
+    ("country", "The two-letter code of the country."),
+    ("postcode", "The postcode."),
+    ("region", "The state or province."),
+    ("city", "The city."),
+    ("line1", "The first line of the street address."),
+    ("line2", "Its second line."),
 ];
-const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
+const BOOKKEEPING: [ExportColumn; 24] = [
+    ("number", "The order number."),
+    ("test", "Whether it is a sandbox order. A real shop does not export those."),
+    ("payment_status", "The payment's status."),
+    ("paid_at", "When the order was paid."),
+    ("provider", "Who took the money, or `outside` if staff recorded it."),
+    ("provider_ref", "The provider's reference."),
+    ("currency", "The currency of the following amounts, which are plain numbers such as `12.50`."),
+    ("unit_amount", "The price of one unit."),
+    ("line_total", "The price of the line."),
+    ("order_amount", "The order's total."),
+    ("paid_amount", "The money that was taken."),
+    ("refunded_amount", "The sum of confirmed refunds."),
+    ("owed_amount", "The money that is still to be refunded."),
+    ("refunded_quantity", "The line's refunded units."),
+    ("remaining_quantity", "The line's paid units that remain."),
+    ("carrier", "The parcel's carrier."),
+    ("sku", "The product's article number."),
+    ("options", "The variant's options."),
+    ("tax_basis_points", "The line's tax rate: `1900` is 19 %."),
+    ("subtotal", "The price of the order's items, before refunds."),
+    ("shipping", "The order's shipping fee, before refunds."),
+    ("tax", "The tax included in the items and the fee, before refunds."),
+    ("refunded_tax", "The tax of confirmed refunds."),
+    ("net_tax", "The tax that remains, or 0 if the order was never paid."),
+];
+const CUSTOMER: [ExportColumn; 2] = [
+    ("customer_name", "The buyer's name, even if the order needs no shipping."),
+    ("customer_email", "The buyer's e-mail address."),
+];
 /// These come last, so that the positions of the others stay as earlier releases had them.
-const LATER: [&str; 2] = ["tax_country", "reservation"];
+const LATER: [ExportColumn; 2] = [
+    ("tax_country", "The country whose tax applies."),
+    ("reservation", "Whether the order is only a reservation."),
+];
 
 /// The columns of the courier's file, which comes back with `carrier` and `tracking_no` filled in.
-pub(super) const PARCEL: [&str; 14] = [
-    "order_number",
-    "recipient",
-    "phone",
-    "country",
-    "postcode",
-    "region",
-    "city",
-    "line1",
-    "line2",
-    "items",
-    "carrier",
-    "tracking_no",
-    "ships_from",
-    "email",
+pub(super) const PARCEL: [ExportColumn; 14] = [
+    ("order_number", "The order number."),
+    ("recipient", "The recipient's name."),
+    ("phone", "The recipient's phone number."),
+    ("country", "The two-letter code of the country."),
+    ("postcode", "The postcode."),
+    ("region", "The state or province."),
+    ("city", "The city."),
+    ("line1", "The first line of the street address."),
+    ("line2", "Its second line."),
+    ("items", "What to pack, without refunded units."),
+    ("carrier", "Empty: fill it in before you import the file."),
+    ("tracking_no", "Empty: fill it in before you import the file."),
+    ("ships_from", "The day from which a pre-order ships."),
+    ("email", "The buyer's e-mail address, for the courier's notifications."),
 ];
 
 /// The columns of an event's guest list.
-pub(super) const DOOR: [&str; 6] = ["name", "email", "order_number", "item", "quantity", "status"];
+pub(super) const DOOR: [ExportColumn; 6] = [
+    ("name", "The buyer's name."),
+    ("email", "The buyer's e-mail address."),
+    ("order_number", "The order number."),
+    ("item", "The product, with its options."),
+    ("quantity", "The paid units that remain."),
+    ("status", "The order's status."),
+];
 
 /// Returns whether the order export or the courier's file can have a column with this title.
 pub(crate) fn is_title(title: &str) -> bool {
     [&ORDER[..], &ADDRESS, &BOOKKEEPING, &CUSTOMER, &PARCEL, &LATER]
         .iter()
-        .any(|it| it.contains(&title))
+        .any(|columns| titles(columns).contains(&title))
 }
 
 /// Returns the guest list rows of a paid order: one for each of its lines from `sale` that still
@@ -151,11 +179,13 @@ pub(super) struct OrderColumns {
 }
 
 impl OrderColumns {
-    /// Returns the column names of the order export.
-    pub(super) fn names(self) -> Vec<&'static str> {
-        let [address, customer]: [&[&str]; 2] =
-            if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
-        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer, &LATER].concat()
+    /// Returns the columns of the order export.
+    pub(super) fn columns(self) -> Vec<ExportColumn> {
+        if self.with_addresses {
+            [ORDER.as_slice(), &ADDRESS, &BOOKKEEPING, &CUSTOMER, &LATER].concat()
+        } else {
+            [ORDER.as_slice(), &BOOKKEEPING, &LATER].concat()
+        }
     }
 
     /// Returns an order's export rows, one per order line. For labels, only the units that are left
@@ -171,7 +201,7 @@ impl OrderColumns {
         let lines = lines.map(|(position, line)| {
             let mut cells = order_cells(order, line, quantity(line)).to_vec();
             if let Some(customer) = customer {
-                cells.extend(customer.address.as_ref().map(address_cells).unwrap_or_default());
+                cells.extend(customer.address.as_ref().map_or_default(address_cells));
             }
             cells.extend(bookkeeping_cells(order, line, quantity(line), position == 0));
             cells.extend(

@@ -14,6 +14,7 @@ use firstcome_domain::{Millis, Revision, View as _};
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 
 use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
+use super::export_columns::ExportColumn;
 use super::revenue::{day_in, zone_of};
 use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::Call;
@@ -22,20 +23,20 @@ use crate::request::sheet::{optional, text};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-const COLUMNS: [&str; 13] = [
-    "at",
-    "day",
-    "kind",
-    "order_id",
-    "amount",
-    "tax",
-    "currency",
-    "order_number",
-    "tax_country",
-    "provider",
-    "refund_id",
-    "test",
-    "id",
+pub(super) const COLUMNS: [ExportColumn; 13] = [
+    ("at", "When it counts. A refund counts when you grant it, not when you send the money."),
+    ("day", "That day, in the shop's time zone."),
+    ("kind", "`payment`, `refund`, `chargeback`, `reversal` or `correction`."),
+    ("order_id", "The order's ID."),
+    ("amount", "The amount, which is negative if money goes back."),
+    ("tax", "The tax included in the amount."),
+    ("currency", "The currency of both."),
+    ("order_number", "The order number."),
+    ("tax_country", "The country whose tax applies."),
+    ("provider", "Who moved the money, or `outside` if staff recorded it."),
+    ("refund_id", "The refund's ID."),
+    ("test", "Whether it is a sandbox order."),
+    ("id", "The transaction's ID. It is empty for one from before feature level 4."),
 ];
 
 routes! {

@@ -15,6 +15,7 @@ use firstcome_domain::{Action, SaleId, View as _};
 use firstcome_storage::query::{Direction, ReadView};
 
 use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
+use super::export_columns::ExportColumn;
 use super::order_filter::id_of;
 use crate::openapi::spec::{Form, parameter};
 use crate::pipeline::call::{Call, PageRequest};
@@ -27,18 +28,18 @@ use crate::route::shop::catalogue::missing;
 use crate::route::shop::waitlist::removal_reason;
 use crate::route::table::routes;
 
-const COLUMNS: [&str; 11] = [
-    "entry_id",
-    "sale_id",
-    "customer_id",
-    "status",
-    "quantity",
-    "place",
-    "order_id",
-    "reason",
-    "removal_reason",
-    "created_at",
-    "ticket",
+pub(super) const COLUMNS: [ExportColumn; 11] = [
+    ("entry_id", "The entry's ID."),
+    ("sale_id", "The sale, or its variant."),
+    ("customer_id", "The buyer's ID."),
+    ("status", "The entry's status."),
+    ("quantity", "The units that the buyer wants."),
+    ("place", "The place in the draw, from 0. It is empty before the draw, and for later entries."),
+    ("order_id", "The order that the entry became."),
+    ("reason", "Why it ended without an order."),
+    ("removal_reason", "What staff wrote when they removed it."),
+    ("created_at", "When the buyer joined."),
+    ("ticket", "The log entry that put the buyer in line."),
 ];
 
 routes! {

@@ -41,6 +41,8 @@ pub struct Column {
     pub name: &'static str,
     /// Other titles, the best first.
     pub aliases: &'static [&'static str],
+    /// What the column contains, for the manual. It is empty in the layouts of other shops' exports.
+    pub meaning: &'static str,
     pub(super) holds: Holds,
     pub(super) several: Several,
     pub(super) is_minor: bool,
@@ -74,6 +76,7 @@ impl Column {
         Self {
             name,
             aliases,
+            meaning: "",
             holds: Holds::Anything,
             several: Several::Best,
             is_minor: false,
@@ -91,6 +94,12 @@ impl Column {
     /// A bare number in it is taken as a sign that the row's cells have shifted.
     pub const fn words(name: &'static str, aliases: &'static [&'static str]) -> Self {
         Self { holds: Holds::Words, ..Self::new(name, aliases) }
+    }
+
+    /// Sets the column's description in the manual.
+    #[must_use]
+    pub const fn means(self, meaning: &'static str) -> Self {
+        Self { meaning, ..self }
     }
 
     /// Sets what happens if a file has several titles for this column.

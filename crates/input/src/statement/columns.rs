@@ -9,21 +9,25 @@ const DATE: Column = Column::new("date", &[
     "Buchungstag", "Buchungsdatum", "Buchung", "Datum", "Boekdatum", "dateOp", "date opération",
     "date de comptabilisation", "fecha", "거래일시", "거래일자", "거래일", "입금일시", "입금일", "일자", "날짜",
     "value date", "Valutadatum", "Wertstellung", "Valuta",
-]);
+])
+.means("The day of booking.");
 #[rustfmt::skip]
 const AMOUNT: Column = Column::number("amount", &[
     "transaction amount", "Betrag", "Umsatz", "Bedrag", "montant", "importe", "거래금액", "금액", "value",
-]).with_currency();
+]).with_currency()
+.means("The amount. A statement needs this column or `credit`.");
 #[rustfmt::skip]
 const CREDIT: Column = Column::number("credit", &[
     "credit amount", "money in", "paid in", "deposit", "deposits", "Haben", "Gutschrift", "Eingang", "crédit",
     "입금액", "입금금액", "입금", "맡기신금액",
-]).with_currency();
+]).with_currency()
+.means("Money that came in.");
 #[rustfmt::skip]
 const DEBIT: Column = Column::number("debit", &[
     "debit amount", "money out", "paid out", "withdrawal", "withdrawals", "Soll", "Lastschrift", "Belastung",
     "Ausgang", "débit", "출금액", "출금금액", "출금", "찾으신금액", "지급",
-]).with_currency();
+]).with_currency()
+.means("Money that went out.");
 /// Notes that the account's owner can edit are left out: a changed text would make a known line look new.
 #[rustfmt::skip]
 const TEXT: Column = Column::new("text", &[
@@ -31,7 +35,8 @@ const TEXT: Column = Column::new("text", &[
     "notification text", "purpose", "message", "Verwendungszweck", "Buchungstext", "Avisierungstext",
     "Mededelingen", "Omschrijving", "Omschrijving-1", "Omschrijving-2", "Omschrijving-3", "Betalingskenmerk",
     "label", "libellé", "concepto", "적요", "송금메모", "거래내용",
-]).if_several(Several::All).minor();
+]).if_several(Several::All).minor()
+.means("The payment reference. A statement needs this column or `payer`.");
 #[rustfmt::skip]
 const PAYER: Column = Column::new("payer", &[
     "payer name", "partner name", "counter party", "counterparty name", "sender", "name",
@@ -39,14 +44,18 @@ const PAYER: Column = Column::new("payer", &[
     "Auftraggeber/Empfänger", "Begünstigter / Auftraggeber", "Name Zahlungsbeteiligter", "Auftraggeber",
     "Naam tegenpartij", "Naam / Omschrijving", "보낸분/받는분", "의뢰인/수취인", "입금자명", "입금자", "보낸분",
     "기재내용", "거래기록사항", "내용",
-]).if_several(Several::All).minor();
+]).if_several(Several::All).minor()
+.means("The payer's name.");
 /// ING has this title twice: for the balance, and then for the amount.
 const CURRENCY: Column =
     Column::new("currency", &["payment currency", "Waehrung", "Währung", "Munt", "devise", "통화"])
-        .if_several(Several::All);
+        .if_several(Several::All)
+        .means("The currency of amounts that name none.");
 /// These two have too many titles to list. They are recognised by their values, or mapped by staff.
-const DIRECTION: Column = Column::new("direction", &[]);
-const STATUS: Column = Column::new("status", &[]);
+const DIRECTION: Column = Column::new("direction", &[])
+    .means("Whether the money came in or went out. It is recognised by its values.");
+const STATUS: Column =
+    Column::new("status", &[]).means("Whether the line is booked. It is recognised by its values.");
 
 /// The columns of a statement. It must also have an amount or a credit, and a text or a payer.
 pub const LAYOUTS: &[Layout] = &[Layout {

@@ -1,8 +1,8 @@
 //! The table of alarms: the test that raises each, its remedy, its page in the manual, and when it is
 //! mailed. An alarm with several causes has an entry for each.
 //!
-//! A new alarm also needs the text `alarm-NAME` in each language, and a row in
-//! `docs/operate/monitoring.md`. Its page must name it.
+//! `docs/reference/alarms.md` is generated from this table. A new alarm also needs the text
+//! `alarm-NAME` in each language, and its page must name it.
 
 use std::time::Duration;
 
@@ -45,10 +45,13 @@ const REPAIR_REMEDY: &str = "Keep the other nodes running until its repair has f
 const LOST_REMEDY: &str =
     "Pause the sales, and find the payments without an order with `firstcome payment reconcile`";
 const NAME_REMEDY: &str = "Correct or remove that DNS record, or open the port";
-const NAME_PAGE: &str = "/manual/runbook/name-unreachable";
+const NAME_PAGE: &str = "/manual/runbook/https";
 
 pub(super) struct Check {
     pub(super) name: &'static str,
+    /// When the alarm is raised, as a sentence without its full stop.
+    #[cfg_attr(not(test), expect(dead_code, reason = "a test writes it into the manual"))]
+    pub(super) cause: &'static str,
     pub(super) test: Test,
     /// What to do, as a sentence without its full stop.
     pub(super) remedy: &'static str,
@@ -80,6 +83,7 @@ pub(super) type RowsTest = fn(&ReadView, Millis) -> Option<String>;
 pub(super) const CHECKS: &[Check] = &[
     Check {
         name: "cloned",
+        cause: "The only member of a shop finds itself running on another machine, or a clone has uploaded to the bucket first. This copy serves nobody",
         test: Test::Condition(CLONED),
         remedy: "Stop this copy. To add its machine to the shop, move its data and settings away, and run `firstcome join`",
         page: "/manual/runbook/cloned-host",
@@ -87,6 +91,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: SECOND_SHOP,
+        cause: "In containers, a node of `cluster.nodes` runs with other data, such as a volume from before a restore",
         test: Test::Condition(SECOND_SHOP),
         remedy: "Stop the side that is not the real shop, and delete its volumes",
         page: "/manual/runbook/cloned-host",
@@ -94,20 +99,23 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: STALE_DATA,
+        cause: "The shop is behind its bucket or a backup, or was reopened on another host, so it is closed",
         test: Test::Condition(STALE_DATA),
         remedy: "Unless the shop already runs elsewhere, restore it from the bucket or the newest backup, or give up what is missing with `firstcome recover`",
-        page: "/manual/runbook/stale-data",
+        page: "/manual/runbook/damaged-data#the-shop-is-out-of-date",
         mail_after: AT_ONCE,
     },
     Check {
         name: DATA_CONFLICT,
+        cause: "A node has stopped, because it has confirmed changes that the others have lost",
         test: Test::Condition(DATA_CONFLICT),
         remedy: "Keep that node's data, pause the sales, and compare the orders of both sides",
-        page: "/manual/runbook/stale-data",
+        page: "/manual/runbook/damaged-data#a-node-has-orders-that-the-others-have-lost",
         mail_after: AT_ONCE,
     },
     Check {
         name: DATA_DAMAGED,
+        cause: "A node takes no part, because its data is damaged or out of date",
         test: Test::Condition(DATA_DAMAGED),
         remedy: "Keep the other nodes running, and check that host's disk. Replace the node's data unless it repairs itself; if no majority can return, use `firstcome recover`",
         page: "/manual/runbook/damaged-data",
@@ -115,6 +123,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: DATA_DAMAGED,
+        cause: "A node has left the cluster to repair itself, and has not joined again",
         test: Test::Rejoining,
         remedy: REPAIR_REMEDY,
         page: "/manual/runbook/damaged-data",
@@ -122,6 +131,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: DATA_DAMAGED,
+        cause: "A node is repairing itself. A finished repair is mailed under this name too",
         test: Test::Condition(REPAIRING),
         remedy: REPAIR_REMEDY,
         page: "/manual/runbook/damaged-data",
@@ -129,9 +139,13 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "no_quorum",
+        cause: "The node knows no leader that can commit changes, so nobody can buy",
         test: Test::Cluster(|cluster, now| {
-            let is_explained = have_undecided_clock(cluster) || is_clone(cluster);
-            network::no_quorum(cluster, now).filter(|_| !is_explained)
+            // Other entries report these two causes, each with its own remedy.
+            if have_undecided_clock(cluster) || is_clone(cluster) {
+                return None;
+            }
+            network::no_quorum(cluster, now)
         }),
         remedy: "Start the missing nodes, or repair the network",
         page: "/manual/runbook/no-leader",
@@ -139,9 +153,12 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "no_quorum",
+        cause: "There is no leader, because the voters cannot agree on whose clock is right",
         test: Test::Cluster(|cluster, now| {
-            let what =
-                network::no_quorum(cluster, now).filter(|_| have_undecided_clock(cluster))?;
+            if !have_undecided_clock(cluster) {
+                return None;
+            }
+            let what = network::no_quorum(cluster, now)?;
             Some(format!("{what}, because the voters cannot agree on whose clock is right"))
         }),
         remedy: "Set the clocks right, as the alarm clock_skew says",
@@ -150,6 +167,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "hash_mismatch",
+        cause: "The nodes' copies of the data differ. A node that differs from a majority exits with 65. If no hash has a majority, writes stop",
         test: Test::Report(|report, _| {
             let effect =
                 if report.is_disputed { "; none has a majority, so writes stop" } else { "" };
@@ -162,16 +180,18 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "restored",
+        cause: "The shop is closed after a restore or a recovery",
         test: Test::Cluster(|cluster, _| {
             let to = rfc3339::format(cluster.restored_to?);
             Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
         }),
         remedy: "Reconcile and open the shop with `firstcome reopen`",
-        page: "/manual/runbook/reopen",
+        page: "/manual/runbook/restore#reopen-the-shop",
         mail_after: AT_ONCE,
     },
     Check {
         name: "https_closed",
+        cause: "A node could sell, but its port for browsers is closed, because there is no certificate or another program has the port",
         test: Test::Condition(HTTPS_CLOSED),
         remedy: "Ask `firstcome certs status` why there is no certificate, or stop the program that has the port",
         page: "/manual/runbook/https",
@@ -179,6 +199,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "member_down",
+        cause: "A member does not answer within 500 ms",
         test: Test::Member(network::member_down),
         remedy: "Start it, or replace it if its disk is lost",
         page: "/manual/runbook/node-down",
@@ -186,6 +207,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "member_down",
+        cause: "A member takes no part, because its data is damaged",
         test: Test::Member(network::member_left),
         remedy: "Deal with the alarm data_damaged first",
         page: "/manual/runbook/node-down",
@@ -193,6 +215,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "link_blocked",
+        cause: "A member runs, but another cannot call it",
         test: Test::Member(network::link_blocked),
         remedy: "Open that port in the firewalls between them",
         page: "/manual/runbook/network",
@@ -200,6 +223,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "link_mtu",
+        cause: "Large packets do not reach a member",
         test: Test::Member(network::link_mtu),
         remedy: "Lower the MTU to what the path carries",
         page: "/manual/runbook/network",
@@ -207,6 +231,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: NAME_UNREACHABLE,
+        cause: "A DNS record of one of the shop's names leads to an address that does not answer as this shop",
         test: Test::Rows(|rows, _| names::fault(rows, true)),
         remedy: NAME_REMEDY,
         page: NAME_PAGE,
@@ -214,6 +239,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: NAME_UNREACHABLE,
+        cause: "A DNS record leads to an address that does not answer, while a member is down or drained",
         // A member that is down or drained may be the cause, and that has an alarm of its own.
         test: Test::Rows(|rows, _| names::fault(rows, false)),
         remedy: NAME_REMEDY,
@@ -222,6 +248,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "leader_changes",
+        cause: "There were 3 elections in 10 minutes, not counting planned handovers",
         test: Test::Cluster(network::leader_changes),
         remedy: "Check the disks, the CPU and the network",
         page: "/manual/runbook/leader-changes",
@@ -229,6 +256,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "draw_late",
+        cause: "A draw's randomness is 10 s late, so that sale sells nothing",
         test: Test::Rows(draws::late),
         remedy: "Let the leader reach one of beacon.relays; its log says what fails",
         page: "/manual/runbook/draw-late",
@@ -236,6 +264,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "payment_provider",
+        cause: "A provider refuses the account, or sends what cannot be verified or read",
         test: Test::Rows(payment::alarms::provider),
         remedy: "Correct the setting that the cause names, at the provider or in the other shop",
         page: "/manual/sell/payments",
@@ -243,6 +272,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "mail_held",
+        cause: "The mail server refuses the account, or has been unusable for a minute, so nobody can sign up",
         test: Test::Rows(mail::alarms::held),
         remedy: "Repair the account or the server; held mail then leaves",
         page: "/manual/runbook/mail-held",
@@ -250,6 +280,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "mail_delayed",
+        cause: "A code or a waitlist mail has waited for more than a minute, unless the relay deferred its recipient",
         test: Test::Rows(mail::alarms::delayed),
         remedy: "Raise mail.connections, or the limits of the account",
         page: "/manual/runbook/mail-held",
@@ -257,6 +288,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "payment_review",
+        cause: "A refund failed, a payment is disputed, money was refunded at the provider, or your other shop disagrees about an order. The order is not shipped until staff decide",
         test: Test::Rows(payment::alarms::review),
         remedy: "Decide about each of `firstcome payment list --attention review`",
         page: "/manual/sell/payments",
@@ -264,6 +296,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "refund_held",
+        cause: "The provider holds a refund until you top up your balance there",
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
         page: "/manual/sell/payments",
@@ -271,6 +304,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "links_backlog",
+        cause: "A payment link of your other shop has waited five minutes for the first attempt to close it, so its units stay reserved",
         test: Test::Rows(payment::backlog_alarm),
         remedy: "Make the other shop respond faster, or raise payments.external.concurrency; their orders keep their units meanwhile",
         page: "/manual/sell/other-shop",
@@ -278,6 +312,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: ORDERS_LOST,
+        cause: "The shop was reopened while its bucket did not answer, and lacks changes that the bucket has",
         test: Test::Rows(lost_orders_alarm),
         remedy: LOST_REMEDY,
         page: "/manual/runbook/lost-orders",
@@ -285,6 +320,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: ORDERS_LOST,
+        cause: "A node reports such lost changes, because the feature level is too low to store them",
         test: Test::Condition(ORDERS_LOST),
         remedy: LOST_REMEDY,
         page: "/manual/runbook/lost-orders",
@@ -292,6 +328,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: REFUNDS_WAITING,
+        cause: "Refunds that nobody asked for wait, because the bucket has not answered since the shop started",
         test: Test::Condition(REFUNDS_WAITING),
         remedy: "Repair the bucket. If you are sure that the shop was not restored elsewhere, run `firstcome alarm clear refunds_waiting`",
         page: "/manual/runbook/backups-fail",
@@ -299,13 +336,15 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: REMINDERS_LATE,
+        cause: "A sale's reminders exceed `mail.notices_per_day`, or the relay is too slow for them",
         test: Test::Condition(REMINDERS_LATE),
         remedy: "Raise the limit with `firstcome connection set smtp --notices-per-day`, connect a faster relay, or postpone the sale",
-        page: "/manual/sell/reminders",
+        page: "/manual/sell/waitlists#when-they-do-not-fit",
         mail_after: AT_ONCE,
     },
     Check {
         name: "webhook_failing",
+        cause: "A webhook has failed for an hour, or was disabled by failures or a 410",
         test: Test::Rows(webhook::alarm::failing),
         remedy: "See why with `firstcome webhook deliveries`, repair the server, and enable the webhook; or disable or remove it",
         page: "/manual/integrate/events",
@@ -313,6 +352,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "member_behind",
+        cause: "A member is not ready while others are, or is more than 10 000 entries behind",
         test: Test::Member(network::member_behind),
         remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network",
         page: "/manual/runbook/node-behind",
@@ -320,6 +360,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "snapshot_stuck",
+        cause: "Sending a full copy of the data to a member has started over three times",
         test: Test::Report(|report, _| {
             let names = report.stuck_snapshots.join(", ");
             (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
@@ -330,6 +371,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "restart_loop",
+        cause: "A node started 3 times in 10 minutes without a clean stop",
         test: Test::Report(|report, now| {
             let starts = report.notes.starts.iter().filter(|at| now < at.plus(RESTART_WINDOW_MS));
             (starts.count() >= RESTART_LOOP_STARTS).then(|| {
@@ -342,6 +384,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: COMMAND_SKIPPED,
+        cause: "Since it started, a node has skipped a command because of a bug",
         test: Test::Condition(COMMAND_SKIPPED),
         remedy: "Take a backup, and report the bug with the node's log",
         page: "/manual/runbook/restart-loop",
@@ -349,6 +392,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: BACKUP_DAMAGED,
+        cause: "A node's latest backup was not intact, and was discarded",
         test: Test::Condition(BACKUP_DAMAGED),
         remedy: "Check the disks of that host; the older backups are kept",
         page: "/manual/runbook/backups-fail",
@@ -356,6 +400,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "disk_low",
+        cause: "Less than `disk.low` is free",
         test: Test::Report(|report, _| {
             report.is_disk_low.then(|| format!("{} MiB are free", report.disk_free_bytes >> 20))
         }),
@@ -365,6 +410,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "slow_disk",
+        cause: "Disk syncs take longer than `disk.slow` on average. A leader hands over to a voter whose disk is twice as fast",
         test: Test::Report(|report, _| {
             report.is_disk_slow.then(|| format!("a sync takes {:.1?}", report.sync_time))
         }),
@@ -374,6 +420,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "clock_skew",
+        cause: "A clock is more than `clock.max` off, so that node does not lead. Or the voters cannot tell whose clock is right, so none can be elected",
         test: Test::Member(|_, member| {
             let report = member.report.as_ref()?;
             let offset = report.clock_offset_ms;
@@ -387,6 +434,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "test_clock",
+        cause: "A production node has data whose test clock was advanced",
         test: Test::Cluster(|cluster, _| {
             let seconds = cluster.ignored_ahead_ms / 1000;
             (cluster.ignored_ahead_ms > 0)
@@ -398,6 +446,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "log_time_ahead",
+        cause: "A clock was wrong, so the log's time is ahead and sales open early",
         test: Test::Cluster(|cluster, _| {
             let ahead = reports(cluster).map(|report| report.log_time_ahead_ms).max()?;
             (ahead > 0)
@@ -409,6 +458,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "backup_stale",
+        cause: "No node has made a backup for twice `backup.every`, in the directory or in the bucket, and the last attempt failed",
         test: Test::Cluster(|cluster, now| {
             Some(format!("{}; {}", stale_backups(cluster, now)?, backup_failure(cluster)?))
         }),
@@ -418,9 +468,13 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "backup_stale",
+        cause: "No node has made a backup for twice `backup.every`, although none has reported a failure",
         // Without a failure, the nodes may just have started, and be making a backup now.
         test: Test::Cluster(|cluster, now| {
-            stale_backups(cluster, now).filter(|_| backup_failure(cluster).is_none())
+            if backup_failure(cluster).is_some() {
+                return None;
+            }
+            stale_backups(cluster, now)
         }),
         remedy: "Check that the nodes run, and look for \"backup\" in their logs",
         page: "/manual/runbook/backups-fail",
@@ -428,6 +482,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: BUCKET_FAILING,
+        cause: "For 15 seconds, the leader's uploads to the bucket have failed or taken more than three seconds",
         test: Test::Condition(BUCKET_FAILING),
         remedy: "Repair the bucket or its key; the upload then catches up by itself",
         page: "/manual/runbook/backups-fail",
@@ -435,16 +490,18 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "order_archive_incomplete",
+        cause: "A node lacks an intact copy of a file of the order archive",
         test: Test::Report(|report, _| {
             let missing = report.order_archive.missing;
             (missing > 0).then(|| format!("files missing or damaged: {missing}"))
         }),
         remedy: "Wait if the number falls. If not, run `firstcome archive verify`",
-        page: "/manual/operate/order-archive",
+        page: "/manual/operate/backup#if-a-file-is-missing",
         mail_after: RESTART_TIME,
     },
     Check {
         name: "archive_stale",
+        cause: "A node cannot write to `backup.archive_dir`, or a write hangs for a minute",
         test: Test::Report(|report, _| report.archive_error.clone()),
         remedy: "Repair backup.archive_dir on that machine, then take a backup",
         page: "/manual/runbook/backups-fail",
@@ -452,6 +509,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "cert_renewal",
+        cause: "Three attempts to get a certificate have failed. One is enough if the certificate is missing, or expires within a day of the next attempt",
         test: Test::Rows(acme::alarm),
         remedy: "Repair the cause, then run `firstcome certs renew`",
         page: "/manual/runbook/https",
@@ -459,6 +517,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "cert_expiring",
+        cause: "A certificate or an authority expires within 14 days",
         test: Test::Report(|report, now| {
             // The cluster renews its own certificate, which may never last as long as the notice.
             let all = report.tls.certificates.iter();
@@ -476,6 +535,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "cert_unusable",
+        cause: "A shared certificate lacks a member's address, or changed `tls.*` files cannot be used. The node keeps the old ones, but would not start again",
         test: Test::Report(|report, _| report.tls.errors.first().cloned()),
         remedy: "Repair the files before the node restarts",
         page: "/manual/runbook/certificates",
@@ -483,6 +543,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "cert_untrusted",
+        cause: "A member does not trust the authority of another, so their next connection fails",
         test: Test::Cluster(|cluster, _| distrust(cluster)),
         remedy: "Put both authorities into tls.ca on every node",
         page: "/manual/runbook/certificates",
@@ -490,6 +551,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "version_skew",
+        cause: "Members run different releases",
         test: Test::Cluster(|cluster, _| {
             let first = reports(cluster).next()?;
             let other = reports(cluster).find(|other| other.release != first.release)?;
@@ -501,6 +563,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "version_skew",
+        cause: "All members run the new release, but the upgrade is not finalized",
         test: Test::Cluster(|cluster, _| {
             let first = reports(cluster).next()?;
             let is_alike = reports(cluster).all(|other| other.release == first.release);
@@ -513,6 +576,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "drained",
+        cause: "A node was taken out of service, so it fails `/readyz` and does not lead",
         test: Test::Report(|report, _| {
             report.is_drained.then(|| "load balancers send it no requests".to_owned())
         }),

@@ -65,7 +65,7 @@ impl Raised {
         let is_shared = self.detail.starts_with(CertificateUsage::Acme.setting());
         AlarmText {
             name: name.to_owned(),
-            node: self.node.as_deref().filter(|_| !is_shared).map(one_line),
+            node: if is_shared { None } else { self.node.as_deref().map(one_line) },
             cause: one_line(&self.detail),
             remedy: remedy.to_owned(),
             page: page.to_owned(),
@@ -246,11 +246,8 @@ mod tests {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |path: &str| std::fs::read_to_string(root.join(path)).expect(path);
         for Check { name, remedy, page, .. } in CHECKS {
-            assert!(
-                read("docs/operate/monitoring.md").contains(&format!("\n| `{name}` |")),
-                "{name}"
-            );
-            let source = page.replace("/manual", "docs") + ".md";
+            let address = page.split('#').next().unwrap_or_default();
+            let source = address.replace("/manual", "docs") + ".md";
             assert!(read(&source).contains(&format!("`{name}`")), "{page} does not name {name}");
             assert!(!remedy.is_empty() && !remedy.ends_with('.'), "{name}");
             for locale in Locale::all().filter(|it| *it == it.base()) {
@@ -258,6 +255,24 @@ mod tests {
                 assert!(texts.contains(&format!("\nalarm-{name} = ")), "{locale:?} lacks {name}");
             }
         }
+    }
+
+    #[test]
+    fn the_manual_lists_every_alarm_with_its_cause_and_remedy() {
+        let mut table = vec![
+            "| Alarm | Raised when | What to do | Mailed after |\n|---|---|---|---|\n".to_owned(),
+        ];
+        for Check { name, cause, remedy, page, mail_after, .. } in CHECKS {
+            let link = firstcome_testing::reference::link_to(page);
+            let delay = match mail_after.as_secs() {
+                0 => "at once".to_owned(),
+                seconds @ 1..60 => format!("{seconds} s"),
+                seconds @ 60..3600 => format!("{} min", seconds / 60),
+                seconds => format!("{} h", seconds / 3600),
+            };
+            table.push(format!("| [`{name}`]({link}) | {cause}. | {remedy}. | {delay} |\n"));
+        }
+        firstcome_testing::reference::check("alarms", &table.concat());
     }
 
     #[test]

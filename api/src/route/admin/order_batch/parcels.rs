@@ -132,7 +132,7 @@ pub(super) async fn export(
 
 fn write(lines: impl Iterator<Item = Vec<Cow<'static, str>>>) -> std::io::Result<String> {
     let mut sheet = Sheet::new();
-    sheet.line(PARCEL.map(Cow::Borrowed))?;
+    sheet.line(PARCEL.map(|(title, _)| Cow::Borrowed(title)))?;
     for cells in lines {
         sheet.line_with_numbers(cells)?;
     }

@@ -1,13 +1,12 @@
-//! Checks `docs/reference/settings.md` against the defaults and limits of a new cluster.
-//! `UPDATE_GOLDENFILES=1` rewrites its table.
+//! Generates `docs/reference/settings.md` from the defaults and limits of a new cluster.
 
 use std::fmt::Write as _;
 
+use firstcome_testing::reference;
 use serde_json::{Value, json};
 
 use crate::site::Site;
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/settings.md");
 const HEAD: &str = "| Setting | Default | Range | Meaning |\n|---|---|---|---|\n";
 
 /// Formats the value of the setting `name` for the manual. A duration uses the largest unit that
@@ -29,7 +28,7 @@ async fn the_manual_has_every_setting_with_its_default_and_its_limits() {
     let defaults = site.get(path).token(&admin).send().await.is(200);
     let document = site.get("/openapi.json").send().await.is(200);
     let schemas = &document["components"]["schemas"];
-    let mut table = String::new();
+    let mut table = HEAD.to_owned();
     for (name, field) in schemas["SettingsChange"]["properties"].as_object().unwrap() {
         let mut range = String::new();
         if field["type"].to_string().contains("integer") {
@@ -44,11 +43,5 @@ async fn the_manual_has_every_setting_with_its_default_and_its_limits() {
         let meaning = meaning.replace('\n', " ");
         writeln!(table, "| `{name}` | {default} | {range} | {meaning} |").unwrap();
     }
-    let page = std::fs::read_to_string(PAGE).unwrap();
-    let (intro, recorded) = page.split_once(HEAD).unwrap();
-    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
-        std::fs::write(PAGE, [intro, HEAD, &table].concat()).unwrap();
-    } else {
-        assert_eq!(recorded, table, "run this test with UPDATE_GOLDENFILES=1");
-    }
+    reference::check("settings", &table);
 }

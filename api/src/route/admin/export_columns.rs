@@ -1,0 +1,9 @@
+//! The columns of the CSV exports. Each export declares its own beside the code that fills them.
+
+/// A column's title, and its meaning for the manual.
+pub(super) type ExportColumn = (&'static str, &'static str);
+
+/// Returns the header row of an export.
+pub(super) fn titles(columns: &[ExportColumn]) -> Vec<&'static str> {
+    columns.iter().map(|(title, _)| *title).collect()
+}
