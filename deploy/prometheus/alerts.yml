@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: Nobody can buy, because the cluster has no leader.
           description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-          runbook_url: "{{ $externalLabels.shop_url }}/manual/operate/failures#troubleshooting"
+          runbook_url: "{{ $externalLabels.shop_url }}/manual/runbook"
 
       - alert: FirstcomeNodeDown
         expr: up{job="firstcome"} == 0
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
           description: The others go on selling, but of three nodes no other may fail now. Start it again. If it ends at once, its last log line says why.
-          runbook_url: "{{ $externalLabels.shop_url }}/manual/operate/failures#exit-codes"
+          runbook_url: "{{ $externalLabels.shop_url }}/manual/reference/cluster-rules#exit-codes"
 
       - alert: FirstcomePurchasesFail
         expr: |
@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} log entries behind."
           description: It catches up by itself if its disk and its link are fast enough. Until then, do not stop another node.
-          runbook_url: "{{ $externalLabels.shop_url }}/manual/operate/members"
+          runbook_url: "{{ $externalLabels.shop_url }}/manual/operate/setup#members"
 
       - alert: FirstcomeDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(firstcome_log_sync_duration_seconds_bucket[5m]))) > 0.1
@@ -150,7 +150,7 @@ groups:
         annotations:
           summary: The payment provider holds refunds for lack of balance.
           description: Buyers wait for their money until the balance is topped up.
-          runbook_url: "{{ $externalLabels.shop_url }}/manual/sell/payments#refunds"
+          runbook_url: "{{ $externalLabels.shop_url }}/manual/reference/payment-rules#refunds"
 
       - alert: FirstcomeAlarm
         expr: firstcome_alarm{name=~"cloned|stale_data|data_damaged|command_skipped|backup_damaged|bucket_failing|links_backlog|orders_lost|refunds_waiting|https_closed|name_unreachable|hash_mismatch|link_blocked|link_mtu|restart_loop|snapshot_stuck|cert_renewal|cert_expiring|cert_unusable|cert_untrusted"} == 1
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: Not all reminders of a sale can be mailed before it opens.
           description: firstcome alarm list names the sale. Raise mail.notices_per_day, or connect a faster relay.
-          runbook_url: "{{ $externalLabels.shop_url }}/manual/sell/reminders#when-they-do-not-fit"
+          runbook_url: "{{ $externalLabels.shop_url }}/manual/sell/waitlists#when-they-do-not-fit"
 
       - alert: FirstcomeWebhookFailing
         expr: max(firstcome_alarm{name="webhook_failing"}) == 1

@@ -18,7 +18,7 @@ tests:
             exp_annotations:
               summary: Nobody can buy, because the cluster has no leader.
               description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-              runbook_url: https://shop.example/manual/operate/failures#troubleshooting
+              runbook_url: https://shop.example/manual/runbook
 
   - name: held mail pages once, however many nodes see it
     interval: 5s

@@ -41,7 +41,7 @@ const staff = (paths) => [
   ["member", "/console/cluster/members/2"],
   ["plan", "/console/cluster/members/2/remove"],
 ];
-const manual = ["sell/first-drop", "runbook/shop-lost"].map((name) => [name.replace("/", "-"), `/manual/${name}`]);
+const manual = ["sell/first-drop", "runbook/restore"].map((name) => [name.replace("/", "-"), `/manual/${name}`]);
 
 async function everyPage({ cluster, sessions, paths }) {
   paths.scheduled = `/sales/${(await cluster.sale("Celadon vase", 30, { opens_at: tomorrow() })).id}`;

@@ -60,11 +60,11 @@ async function aNewBuyerPays(world) {
   if ("code_login" in (await cluster.api("GET shop"))) await allowCodes(false);
   const signUp = [{ name: "I have no account yet", role: "link" }, mail, { name: "Create my account" }];
   const byPassword = await countSteps(cluster, `/products/${socks.id}`, "kim@example.com", [buy, ...signUp, send, pay]);
-  assert.deepEqual(byPassword.counts, [7, 6], "docs/sell/store.md has these numbers");
+  assert.deepEqual(byPassword.counts, [7, 6]);
   await byPassword.page.close();
   await allowCodes(true);
   const byCode = await countSteps(cluster, `/products/${socks.id}`, "lena@example.com", [buy, mail, { name: "Continue" }, send, pay]);
-  assert.deepEqual(byCode.counts, [6, 5], "docs/sell/store.md has these numbers");
+  assert.deepEqual(byCode.counts, [6, 5], "docs/sell/shop.md has these numbers");
   world.page = byCode.page;
 }
 

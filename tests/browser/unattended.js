@@ -1,5 +1,5 @@
 // A shop on three hosts that nobody watches. Each fault must reach the admin in one useful mail. Then
-// the hosts are lost, and docs/runbook/shop-lost.md and reopen.md bring the shop back on three others.
+// the hosts are lost, and docs/runbook/restore.md brings the shop back on three others.
 // Needs root, a plain build, and SeaweedFS (`weed`).
 //
 // Three waits of two minutes are real, so the other steps run during them.
@@ -297,7 +297,7 @@ async function threeCommandsRestore(world) {
   assert.match(await others[1].run("firstcome join", tokens[1]), /The voters are n4, n5, n6/);
   await pointNameAt(world.hosts);
   await first.refuses("firstcome doctor", /3 of 3 voters available.*alarm restored/s);
-  await mailed(world, "restored", { cause: "may be missing", remedy: "Reconcile", page: "reopen" });
+  await mailed(world, "restored", { cause: "may be missing", remedy: "Reconcile", page: "restore" });
 }
 
 async function ownerReopens({ hosts: [host], sale }) {

@@ -216,15 +216,19 @@ fn the_manual_is_printed_without_a_node_or_a_checkout() {
     let directory = tempfile::tempdir().unwrap();
     let manual = |page: &str| run(directory.path(), &["manual", page]);
     for name in [
+        "runbook/restore",
+        "restore",
+        "../runbook/restore.md#steps",
+        // Earlier releases cite the page by these names.
         "runbook/shop-lost",
         "shop-lost",
         "../runbook/shop-lost.md#steps",
         "https://shop.example/manual/runbook/shop-lost?from=mail",
     ] {
-        assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/shop-lost.md"));
+        assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/restore.md"));
     }
     assert!(stdout(&manual("/docs/errors#sold_out")).contains("### `sold_out`"));
-    assert!(stdout(&manual("--quiet")).lines().any(|name| name == "runbook/shop-lost"));
+    assert!(stdout(&manual("--quiet")).lines().any(|name| name == "runbook/restore"));
     for (name, advice) in
         [("gone", "lists them"), ("events", "reference/events"), ("sale.png", "in a browser")]
     {

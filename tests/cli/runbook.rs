@@ -11,7 +11,9 @@ use firstcome_testing::s3::S3;
 use crate::support::transcript::{STAGING, Shell, Step, fits, own_network, steps};
 
 const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/runbook");
-/// In the script of a page, the lines below this run before the command that it names.
+/// In a script, this names a page, or a section as in `restore#reopen-the-shop`, whose commands come next.
+const FOLLOWS: &str = "# follows: ";
+/// In a script, the lines below this run before the command that it names.
 const BEFORE: &str = "\n# before: ";
 /// The lines below this run after the last command.
 const AFTERWARDS: &str = "\n# afterwards\n";
@@ -33,24 +35,18 @@ const FAILURES: [&str; 5] = ["alarm ", "error: ", "refused: ", "not accepted: ",
 const FAILED: &str = "-- the command has failed --";
 const PATIENCE: Duration = Duration::from_mins(1);
 
-macro_rules! pages {
+macro_rules! scripts {
     ($($name:ident,)*) => {
+        const SCRIPTS: &[&str] = &[$(stringify!($name)),*];
+
         $(#[test]
         fn $name() {
-            rehearse(&stringify!($name).replace('_', "-"));
+            rehearse(stringify!($name));
         })*
-
-        #[test]
-        fn no_page_is_left_out() {
-            for (name, page) in pages() {
-                let is_rehearsed = [$(stringify!($name)),*].contains(&name.replace('-', "_").as_str());
-                assert!(is_rehearsed || steps(&page).is_empty(), "{name}.md is not rehearsed");
-            }
-        }
     };
 }
 
-pages! {
+scripts! {
     backups_fail,
     certificates,
     clock_skew,
@@ -74,6 +70,19 @@ pages! {
     shop_lost,
     stale_data,
     wrong_data,
+}
+
+#[test]
+fn every_section_with_commands_is_rehearsed() {
+    let scripts = SCRIPTS.iter().map(|name| Script::read(name));
+    let followed: Vec<_> = scripts.flat_map(|script| script.follows).collect();
+    for (name, page) in pages() {
+        for (anchor, text) in sections(&page) {
+            let is_followed =
+                followed.contains(&name) || followed.contains(&format!("{name}#{anchor}"));
+            assert!(is_followed || steps(text).is_empty(), "{name}#{anchor} is not rehearsed");
+        }
+    }
 }
 
 /// Story: the pages staged their own faults, so an operator who followed one destroyed a node's data.
@@ -145,14 +154,60 @@ fn without_sudo(command: &str) -> &str {
     command.trim_start_matches("sudo ").trim_start_matches("-u firstcome ")
 }
 
-/// Runs the commands of a runbook page. Its script in `tests/runbook` stages the faults between them.
+/// Splits a page at its headings, and returns the anchor and the text of each section.
+fn sections(page: &str) -> Vec<(String, &str)> {
+    let anchors = firstcome_manual::anchors(page);
+    let texts: Vec<_> = page.split("\n#").collect();
+    assert_eq!(anchors.len(), texts.len(), "only headings may begin with #");
+    anchors.into_iter().zip(texts).collect()
+}
+
+/// A file of `tests/runbook`, which stages the faults of one incident.
+struct Script {
+    text: String,
+    /// The pages and sections that the operator goes through. By default, it is the page with the
+    /// script's name.
+    follows: Vec<String>,
+}
+
+impl Script {
+    fn read(test: &str) -> Self {
+        let name = test.replace('_', "-");
+        let text = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the script");
+        let named = text.lines().filter_map(|line| line.strip_prefix(FOLLOWS));
+        let mut follows: Vec<_> = named.map(str::to_owned).collect();
+        if follows.is_empty() {
+            follows.push(name);
+        }
+        Self { text, follows }
+    }
+
+    /// Returns the text that the operator reads, in order.
+    fn instructions(&self) -> String {
+        let mut instructions = String::new();
+        for part in &self.follows {
+            let (name, anchor) = part.split_once('#').unwrap_or((part, ""));
+            let page = fs::read_to_string(format!("{RUNBOOK}/{name}.md")).expect(name);
+            if anchor.is_empty() {
+                instructions.push_str(&page);
+            } else {
+                let section = sections(&page).into_iter().find(|(found, _)| found == anchor);
+                instructions.push_str(section.expect(part).1);
+            }
+        }
+        instructions
+    }
+}
+
+/// Runs the commands that a script follows, and the script's own lines between them.
 fn rehearse(name: &str) {
     let here = tempfile::tempdir().expect("a directory");
     let network = own_network();
-    let file = format!("{RUNBOOK}/{name}.md");
-    let page = fs::read_to_string(&file).expect("the page");
-    let script = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the page's script");
-    let (script, last) = script.split_once(AFTERWARDS).unwrap_or((&script, ""));
+    let script = Script::read(name);
+    let page = script.instructions();
+    let file = here.path().join("instructions.md");
+    fs::write(&file, &page).expect("the instructions");
+    let (script, last) = script.text.split_once(AFTERWARDS).unwrap_or((&script.text, ""));
     let mut parts = script.split(BEFORE);
     let first = parts.next().unwrap_or_default();
     let mut hooks = parts.map(|it| it.split_once('\n').unwrap_or((it, ""))).peekable();
@@ -164,7 +219,7 @@ fn rehearse(name: &str) {
     let bucket = S3::start().expect("a port").url;
 
     let mut shell = Shell::open(here.path());
-    let variables = format!("NETWORK={network} PAGE='{file}' BUCKET={bucket}");
+    let variables = format!("NETWORK={network} PAGE='{}' BUCKET={bucket}", file.display());
     shell.check(&format!("{variables}; source '{STAGING}/rehearsal.sh'"), "");
     stage(&mut shell, first);
     for step in steps(&page) {

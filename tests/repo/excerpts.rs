@@ -1,7 +1,6 @@
 //! Code that a page shows is the code in the repository.
 
 use crate::files::read;
-use crate::support::issuer::{PAGE, recipes};
 
 /// The excerpts of a page: the file named in front of each block of Rust, and its lines.
 fn excerpts(page: &str) -> Vec<(String, Vec<String>)> {
@@ -44,17 +43,4 @@ fn excerpts_stand_in_the_files_they_come_from() {
     assert!(stands_in(&lines("b\nc"), "a\nb\n\nc"));
     assert!(!stands_in(&lines("b\nd"), "a\nb\nc\nd"));
     assert!(!stands_in(&lines(" b"), "a\nb"));
-}
-
-#[test]
-fn the_tokens_page_shows_every_recipe_as_it_is() {
-    let mut looked_at = 0;
-    for entry in std::fs::read_dir(recipes()).unwrap() {
-        let path = entry.unwrap().path();
-        let text = std::fs::read_to_string(&path).unwrap();
-        let shown = PAGE.contains(&format!("\n{text}```\n"));
-        assert!(shown, "docs/integrate/tokens.md does not show {} as it is", path.display());
-        looked_at += 1;
-    }
-    assert!(looked_at > 0, "found no recipes");
 }

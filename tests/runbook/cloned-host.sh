@@ -1,4 +1,8 @@
 # shellcheck shell=bash
+# follows: cloned-host#a-host-was-cloned
+# follows: cloned-host#you-wanted-a-second-host
+# follows: disk-lost#join-the-shop
+# follows: cloned-host#you-wanted-to-move-the-shop
 # A real node listens on all addresses, so the settings of its copy need no change.
 clone() {
   stop 1

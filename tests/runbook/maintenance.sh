@@ -13,16 +13,10 @@ buy bob
 # before: sudo firstcome doctor
 await staff node drain n1 --yes
 
-# before: firstcome cluster demote
-await prints '^no alarms' staff doctor
-
-# before: firstcome cluster remove
-await staff cluster remove n3 --dry-run
-
-# before: sudo systemctl disable
-at 3
-
 # afterwards
+await prints '^no alarms' staff doctor
+await staff cluster demote n3 --yes
+await staff cluster remove n3 --yes
 for change in 'drain member 1' 'undrain member 1' 'demote member 3' 'remove member 3'; do
   await prints " $change" staff audit list
 done

@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# follows: restore#recover-from-one-node
+# follows: restore#join-the-other-hosts
 three_hosts
 has_order "$ORDER" 1
 crash 2 3

@@ -2,14 +2,15 @@
 # Hosts for the pages of docs/runbook, and stand-ins for the tools that an operator uses on them.
 #
 # tests/cli/runbook.rs sources this file in an empty directory, and passes each command of a page to
-# `typed`. PAGE.sh beside this file stages the fault: its first part runs before the page, and the part
-# below `# before: COMMAND` runs before the next command that begins with those words. The part
-# below `# afterwards` checks the result.
+# `typed`. Each script beside this file stages one incident: its first part runs before the page, and the
+# part below `# before: COMMAND` runs before the next command that begins with those words. The part
+# below `# afterwards` checks the result. Its lines `# follows: PAGE#SECTION` say what the operator
+# reads, unless that is just the page with the script's name.
 #
 # Host 1 is the folder h1 and the loopback address `address 1`; the pages call it 203.0.113.1. It is
 # made by the real `init --address` or `join`, but serves no browsers and orders no certificate.
 #
-# The test sets PAGE to the page's file, and NETWORK to a loopback address whose next seven are free.
+# The test sets PAGE to a file with that text, and NETWORK to a loopback address whose next seven are free.
 # At `address 7` it runs a mail relay on port 2525, and a payment provider on port 9000. BUCKET is the
 # URL of an empty bucket.
 # shellcheck disable=SC2034 # The scripts of the pages use these variables.
@@ -156,7 +157,7 @@ three_hosts() {
   voters 3
 }
 
-# What reopen.md does, and a purchase.
+# Reopens the shop, and makes a purchase.
 reopen() {
   await staff reopen --yes
   buy cat

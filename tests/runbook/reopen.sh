@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# follows: restore#reopen-the-shop
 echo sk_test_1 >stripe.key
 found --provider stripe --provider-secret-file stripe.key --provider-client-key pk_test_1 \
   --set "payments.stripe.url=http://$(address 7):9000"

@@ -1,4 +1,7 @@
 # shellcheck shell=bash
+# follows: restore#restore-from-the-bucket
+# follows: restore#join-the-other-hosts
+# follows: restore#rehearse-a-restore
 three_hosts
 connect_bucket
 cp h1/master.key .
@@ -9,8 +12,9 @@ at 4
 # before: sudo firstcome join
 at 5
 
-# before: sudo firstcome join
+# before: sudo firstcome doctor
 at 6
+as_root join
 
 # before: sudo firstcome init
 log_in

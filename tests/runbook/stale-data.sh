@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# follows: damaged-data#the-shop-is-out-of-date
 found
 stop 1
 cp -a h1/data/n1 snapshot

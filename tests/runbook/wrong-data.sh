@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# follows: restore#go-back-to-before-a-mistake
+# follows: restore#join-the-other-hosts
 three_hosts
 configure 2 'backup.archive_dir = "{dir}/backups/archive"' 'backup.archive_every = "1s"'
 restart 2
@@ -21,11 +23,9 @@ done
 # before: sudo firstcome join
 at 1
 
-# before: sudo firstcome join
+# before: sudo firstcome doctor
 at 3
-
-# before: firstcome login
-at 2
+as_root join
 
 # afterwards
 grep "$LATER" after.csv

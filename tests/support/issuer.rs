@@ -10,8 +10,8 @@ use crate::support::http::{Request, Response};
 use crate::support::process::{Running, firstcome, stdout};
 use crate::support::serve::serving;
 
-pub(crate) const PAGE: &str = include_str!("../../docs/integrate/tokens.md");
-/// The user `alice` of the issuer that all recipes name, as the page says.
+const PAGE: &str = include_str!("../../docs/integrate/tokens.md");
+/// The user `alice` of the issuer that all recipes name, as docs/reference/issuers.md says.
 pub(crate) const ALICE: &str = "usr_0651DA7N9WHKH8KRPKGSAMDZ35";
 pub(crate) const MASTER_KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 /// The ports are overridden.

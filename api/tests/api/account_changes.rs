@@ -7,7 +7,7 @@ use crate::accounts::{PASSWORD, access, code, logged_in, manage, post, signed_up
 use crate::second_factor::{patch, set_up};
 use crate::site::{Reply, Site, path};
 
-const MANUAL: &str = include_str!("../../../docs/operate/accounts.md");
+const MANUAL: &str = include_str!("../../../docs/reference/account-rules.md");
 const ANN: &str = "ann@example.com";
 /// The address that the change "A new e-mail address" moves to.
 const MOVED: &str = "moved@example.com";

@@ -51,6 +51,19 @@ async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
 }
 
 #[tokio::test]
+async fn the_addresses_of_earlier_releases_lead_to_the_new_pages() {
+    let site = Site::start().await;
+    let reply = site.get("/manual/sell/stripe").send().await;
+    let location = Some("/manual/sell/payments#stripe");
+    assert_eq!((reply.status, reply.header("location")), (307, location));
+    for moved in firstcome_manual::Moved::all() {
+        let reply = site.get(&format!("/manual/{}", moved.from)).send().await;
+        let page = reply.header("location").expect(moved.from).split('#').next().unwrap();
+        assert_eq!(site.get(page).send().await.status, 200, "{}", moved.from);
+    }
+}
+
+#[tokio::test]
 async fn pages_are_also_found_with_a_trailing_slash() {
     let site = Site::start().await;
     for (path, to) in

@@ -45,7 +45,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             if let Some(node) = all.into_iter().find(|it| it.id == id).and_then(|it| it.used_by) {
                 output::note(&format!(
                     "warning: {node} has used this invitation, and keeps the master key. If that host is not \
-                     yours, remove the member and replace the master key: `firstcome manual operate/keys`"
+                     yours, remove the member and replace the master key: `firstcome manual operate/accounts#the-master-key`"
                 ));
             }
             show(&client, op::revoke_invitation(&id), format, |_: &Value| {

@@ -1,6 +1,6 @@
 //! `firstcome manual`: prints a page of the manual. It needs no node, so it also works when a shop is lost.
 
-use firstcome_manual::File;
+use firstcome_manual::{File, Moved};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
@@ -9,7 +9,7 @@ use serde_json::json;
 #[command(after_help = "\
 Examples:
   firstcome manual                               lists the pages
-  firstcome manual runbook/shop-lost | less
+  firstcome manual runbook/restore | less
   firstcome manual cluster.toml > example.toml   saves an example file
 
 Every node also serves the manual, with its pictures, at /manual.")]
@@ -34,14 +34,17 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Finds a file of the manual by its full name, or by the end of its path, as links between pages
-/// give it. Ignores a fragment or query. Fails with a message for the user if no file matches, or
-/// if several do.
+/// Finds a file of the manual by its full name, by an earlier name, or by the end of its path, as
+/// links between pages give it. Ignores a fragment or query. Fails with a message for the user if
+/// no file matches, or if several do.
 fn find(wanted: &str) -> Result<&'static File, String> {
     let link = wanted.split(['#', '?']).next().unwrap_or_default().trim_start_matches("../");
     // The `type` of a problem document names the page of error codes by its other URL.
     let link = if link.ends_with("/docs/errors") { "reference/errors" } else { link };
     if let Some(file) = File::find(link) {
+        return Ok(file);
+    }
+    if let Some(file) = Moved::find(link).and_then(Moved::page) {
         return Ok(file);
     }
     let end = format!("/{link}");

@@ -30,7 +30,7 @@ Examples:
 
 The first name is the shop's address, and the others redirect pages to it. The API and payment
 callbacks work under every name. Add a DNS record for each host before you add a name. A change
-needs the master key, and is mailed to the admins. See `firstcome manual operate/names`.")]
+needs the master key, and is mailed to the admins. See `firstcome manual operate/setup#names`.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

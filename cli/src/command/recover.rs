@@ -27,7 +27,7 @@ const PLAN_BYTES_MAX: usize = 1 << 20;
 
 const ABOUT_THE_BUCKET: &str = "\
 If the shop has a bucket, that may be newer than the survivor. Restoring from it then loses less:
-`firstcome manual runbook/shop-lost`.";
+`firstcome manual runbook/restore`.";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -37,7 +37,7 @@ Examples:
   firstcome recover apply n1.json n2.json --config cluster.toml --node n1   on that one
 
 Stop all survivors first. A single survivor needs no files. Confirmed orders can be lost, so do not
-recover while a majority may still return: see `firstcome manual runbook/majority-lost`.")]
+recover while a majority may still return: see `firstcome manual runbook/restore#recover-from-one-node`.")]
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Verb,

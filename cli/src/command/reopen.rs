@@ -26,7 +26,7 @@ Examples:
 
 It compares the shop with its payment providers and its bucket. It then claims the bucket, which closes
 an old host that returns, and resumes the sales and products that the restore stopped. If it is
-interrupted, run it again. See `firstcome manual runbook/reopen`.")]
+interrupted, run it again. See `firstcome manual runbook/restore#reopen-the-shop`.")]
 pub(crate) struct Args {
     /// Refund the payments that it shows without an order, or cancel them if they are only authorised, and
     /// tell their buyers.

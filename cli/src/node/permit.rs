@@ -62,7 +62,7 @@ pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
         tracing::warn!(
             "this node has no data, and forms no cluster without the file {}. If it has lost its data, \
              let it join as a new member: `firstcome manual runbook/disk-lost`. If it was the only one, see \
-             `firstcome manual runbook/shop-lost`. For a new shop, create that file, empty, and restart the node",
+             `firstcome manual runbook/restore`. For a new shop, create that file, empty, and restart the node",
             permit.display()
         );
     }

@@ -20,8 +20,7 @@ impl File {
     /// Finds a file by its name (`sell/orders`), its URL or its path in the repository. Ignores the
     /// case of the name, and any `#fragment`.
     pub fn find(reference: &str) -> Option<&'static Self> {
-        let path = reference.split('#').next()?;
-        let name = name_of(path.split_once("/manual").map_or(path, |(_, rest)| rest));
+        let name = name_in(reference);
         FILES.iter().find(|file| file.name().eq_ignore_ascii_case(name))
     }
 
@@ -61,6 +60,12 @@ impl File {
         let path = parts.join("/");
         FILES.iter().find(|file| file.path == path)
     }
+}
+
+/// Returns the name of the page that a name, a URL or a path in the repository refers to.
+pub(crate) fn name_in(reference: &str) -> &str {
+    let path = reference.split('#').next().unwrap_or_default();
+    name_of(path.split_once("/manual").map_or(path, |(_, rest)| rest))
 }
 
 /// Shortens a path to a name: it drops `docs/` and `.md`, and a `README` takes the name of its folder.

@@ -17,6 +17,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::file::File;
 use crate::layout::{STYLESHEET_URL, document};
 use crate::markdown::render;
+use crate::moved::Moved;
 
 const HTML: &str = "text/html; charset=utf-8";
 const PNG: &str = "image/png";
@@ -51,6 +52,8 @@ async fn serve(uri: Uri, mut headers: HeaderMap) -> Response {
         resource.get_or_init(|| Resource::of(file)).to_response(headers)
     } else if let Some(file) = File::find(uri.path()) {
         Redirect::temporary(&file.url()).into_response()
+    } else if let Some(moved) = Moved::find(uri.path()) {
+        Redirect::temporary(&format!("/manual/{}", moved.to)).into_response()
     } else {
         headers.remove(header::IF_NONE_MATCH);
         (StatusCode::NOT_FOUND, NOT_FOUND.to_response(headers)).into_response()

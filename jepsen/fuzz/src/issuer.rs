@@ -25,7 +25,7 @@ const DAY_SECONDS: u64 = 86_400;
 const TOKEN_BYTES_MAX: usize = 8192;
 
 /// A token; or a header, a zero byte and claims, which are signed here, so that a fuzzer reaches
-/// what comes after the signature. What is accepted keeps every rule of `docs/integrate/tokens.md`, and what
+/// what comes after the signature. What is accepted keeps every rule of `docs/reference/issuers.md`, and what
 /// keeps them is accepted.
 pub fn issuer_token(data: &[u8]) -> Reached {
     let mut parts = data.splitn(2, |byte| *byte == 0);
@@ -100,7 +100,7 @@ fn written(token: &str) -> Option<(Value, Value)> {
     Some((parts.next()??, parts.next()??))
 }
 
-/// The rules of `docs/integrate/tokens.md`, for a token that is signed properly.
+/// The rules of `docs/reference/issuers.md`, for a token that is signed properly.
 fn fits(header: &Value, claims: &Value) -> bool {
     let is_text_or_nothing = |name: &str| header[name].is_null() || header[name].is_string();
     let typ = header["typ"].as_str().unwrap_or("JWT").to_ascii_lowercase();

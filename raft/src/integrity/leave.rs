@@ -160,7 +160,7 @@ async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
 pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool {
     let Some(why_not) = why_not_repairable(options, record).await else { return true };
     let page = if record.kind == DamageKind::Conflict {
-        "`firstcome manual runbook/stale-data`"
+        "`firstcome manual runbook/damaged-data#the-shop-is-out-of-date`"
     } else {
         "`firstcome manual runbook/damaged-data`"
     };

@@ -312,7 +312,7 @@ impl EmptyNode<'_> {
             Err(why) => {
                 return Ok(Round::Wait(format!(
                     "it waits for a majority of the running shop; {why}. If the majority is lost for \
-                     good, see `firstcome manual runbook/majority-lost`"
+                     good, see `firstcome manual runbook/restore#recover-from-one-node`"
                 )));
             }
         };

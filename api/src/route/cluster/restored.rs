@@ -72,7 +72,7 @@ fn reopener(call: &Call) -> Reopener<'_> {
 fn require_current_data(call: &Call) -> Result<(), Problem> {
     if call.app.node.is_in(Mode::Stale) {
         let why = "the shop is closed because its data is out of date, so it must be restored or \
-                   recovered first: see `firstcome manual runbook/stale-data`";
+                   recovered first: see `firstcome manual runbook/damaged-data#the-shop-is-out-of-date`";
         return Err(rejected(why.to_owned()));
     }
     Ok(())

@@ -33,7 +33,7 @@ and payments, mail and webhooks are held. Next:
   3. Log in, and record lost shipments and bank transfers again, including refunds by transfer, or
      goods and money can go out twice.
   4. Compare with your payment provider, and open the shop: firstcome reopen
-See `firstcome manual runbook/reopen`.";
+See `firstcome manual runbook/restore#reopen-the-shop`.";
 
 /// What an operator must do where no archive does it.
 pub(crate) const REPEAT_BY_HAND: &str = "erased customers, blocked or demoted staff, removed webhooks \

@@ -149,7 +149,7 @@ async fn resume(
     if !permit::is_in_use(&config.settings.data_dir())? {
         let why = "this host has lost its data, and does not found a second shop. Run `sudo firstcome \
                    cluster invite` on another host, and `sudo firstcome join` here. If there is no \
-                   other, restore a backup with `firstcome init --from`: `firstcome manual runbook/shop-lost`";
+                   other, restore a backup with `firstcome init --from`: `firstcome manual runbook/restore`";
         return Err(ExitError::new(Exit::Identity, why).into());
     }
     let mut wanted = settings::of_flags(answers)?;

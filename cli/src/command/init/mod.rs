@@ -64,7 +64,7 @@ It turns on hourly backups. If it is interrupted, run it again. With --dir too, 
 and no service.
 
 With --from, it does the same for a shop that was lost, from its bucket or from a backup. The backup
-has the shop's name and settings. See `firstcome manual runbook/shop-lost`.
+has the shop's name and settings. See `firstcome manual runbook/restore`.
 
 Otherwise it writes files for a shop behind a proxy, overwrites nothing, and prints the commands to
 run next. It asks only on a terminal, and only if it gets no option but --dir.

@@ -95,7 +95,7 @@ words! {
         Scheduled "scheduled", Sent "sent", TooLate "too_late", LimitReached "limit_reached",
         NoMailbox "no_mailbox", Entered "entered"
     }
-    /// What is odd about a sale. `/manual/sell/shop#warnings` explains each code.
+    /// What is odd about a sale. `/manual/reference/sale-rules#warnings` explains each code.
     SaleWarningCode {
         DrawPayTime "draw_pay_time", TransferTime "transfer_time", GeneralStock "general_stock",
         OtherSale "other_sale", VariantWithoutUnits "variant_without_units", NoUnits "no_units",

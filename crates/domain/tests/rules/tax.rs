@@ -91,7 +91,7 @@ fn ordered(goods: Goods, country: usize) -> Shop {
     shop
 }
 
-/// The tax as docs/sell/shop.md words it. The fee is handed out one cent at a time.
+/// The tax as docs/reference/sale-rules.md words it. The fee is handed out one cent at a time.
 fn expected(goods: Goods, country: usize) -> i64 {
     let (_, fee, own) = COUNTRIES[country];
     let mut gross = BTreeMap::<u16, i64>::new();

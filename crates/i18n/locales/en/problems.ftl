@@ -1,4 +1,4 @@
-### `title` and `detail` of problem documents, for each code in crates/api-types/src/code.rs.
+### `title` and `detail` of problem documents, for each code in crates/api-types/src/code/table.rs.
 ### They take no variables. Field names and headers stay as they are in every language.
 
 problem-malformed_json-title = Malformed JSON

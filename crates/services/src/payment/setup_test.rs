@@ -24,10 +24,10 @@ const WEBHOOK_POLL: Duration = Duration::from_millis(50);
 const FORMER_EXTERNAL_RATE: u64 = 2;
 
 const NO_WEBHOOK_SECRET: &str = "Stripe's webhook has no signing secret here, so the payment of a buyer who closes \
-    the tab is found only at their deadline: create the webhook (/manual/sell/stripe), and run \
+    the tab is found only at their deadline: create the webhook (/manual/sell/payments#stripe), and run \
     `firstcome connection set stripe` with its secret.";
 const NO_WEBHOOK: &str = "Stripe's webhook did not arrive after the last test payment: check its URL, its events \
-    and its signing secret (/manual/sell/stripe), and run `firstcome connection test stripe`.";
+    and its signing secret (/manual/sell/payments#stripe), and run `firstcome connection test stripe`.";
 
 impl Providers {
     /// Tests whether buyers could pay for a sale in the connected external shop, and reports each

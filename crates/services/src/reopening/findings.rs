@@ -24,7 +24,7 @@ use crate::payment::UnknownPayment;
 use crate::payment::reentered::ReenteredOrders;
 
 const NO_BUCKET: &str = "no bucket shows what came after that time, and an old host that returns will \
-                         not close: see \"A shop without a bucket\" in `firstcome manual runbook/reopen`";
+                         not close: see `firstcome manual runbook/restore#if-you-had-no-bucket`";
 const OWN_FILES_ONLY: &str = "this is a copy for a rehearsal, so it was not compared with the real shop's files in the bucket";
 
 /// What is known of the bucket that the old hosts have used.

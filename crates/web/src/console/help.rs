@@ -12,18 +12,20 @@ pub(super) fn help_link(v: &Visit) -> Markup {
     let page = match parts[..] {
         ["drops", ..] | ["sales", "new"] => "/manual/sell/first-drop",
         ["messages", ..] | ["sales" | "products", _, "messages" | "cancellations" | "edit"] => {
-            "/manual/sell/changes"
+            "/manual/sell/shop#when-plans-change"
         }
         ["sales", _, "entries"] => "/manual/sell/waitlists",
-        ["pictures", ..] | ["products", _, "pictures"] => "/manual/sell/images",
+        ["pictures", ..] | ["products", _, "pictures"] => "/manual/sell/shop#pictures",
         ["sales" | "products" | "shop", ..] => "/manual/sell/shop",
-        ["orders", _, "refunds" | "return-receipts", ..] => "/manual/sell/refunds",
-        ["orders", _, "transfers" | "transfer-reversals"] => "/manual/sell/transfers",
-        ["imports", "statements"] => "/manual/sell/transfers#import-a-bank-statement",
+        ["orders", _, "refunds" | "return-receipts", ..] => "/manual/sell/orders#refund-an-order",
+        ["orders", _, "transfers" | "transfer-reversals"] => {
+            "/manual/sell/payments#record-a-transfer"
+        }
+        ["imports", "statements"] => "/manual/sell/payments#import-a-bank-statement",
         ["month"] => "/manual/sell/csv#transactions-and-the-month",
         ["orders" | "batches", ..] => "/manual/sell/orders",
         ["payments"] if v.query_param("attention").is_some_and(|it| it == "owed") => {
-            "/manual/sell/transfers"
+            "/manual/sell/payments#money-that-is-owed"
         }
         ["payments", ..] => "/manual/sell/payments",
         ["files" | "imports" | "exports", ..] => "/manual/sell/csv",
@@ -32,9 +34,9 @@ pub(super) fn help_link(v: &Visit) -> Markup {
         ["users" | "second-factor" | "api-keys" | "audit", ..] => "/manual/operate/accounts",
         ["checklist"] => "/manual/operate/going-live#work-through-the-checklist",
         ["connections", ..] => "/manual/operate/going-live#connect-relay-provider-and-bucket",
-        ["cluster", "members", ..] => "/manual/operate/members",
+        ["cluster", "members", ..] => "/manual/operate/setup#members",
         ["cluster", ..] => "/manual/operate/monitoring",
-        ["names", ..] => "/manual/operate/names",
+        ["names", ..] => "/manual/operate/setup#names",
         ["webhooks", ..] => "/manual/integrate/events#webhooks",
         _ => "/manual",
     };

@@ -43,7 +43,7 @@ use crate::node::{self, permit};
 
 const STEPS_TO_REOPEN: &str = "\
 The shop is closed: nothing is sold, and payments, webhooks and mail to buyers are held. All sessions
-and API keys are revoked, and passwords are those of the backup. To reopen it (`firstcome manual runbook/reopen`):
+and API keys are revoked, and passwords are those of the backup. To reopen it (`firstcome manual runbook/restore#reopen-the-shop`):
   1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
@@ -246,7 +246,7 @@ impl Restore<'_> {
         )?;
         output::note(
             "This host was restored from there already, and its data stays as it is. To restore it \
-             anew, stop the node and move its data away: `firstcome manual runbook/wrong-data`",
+             anew, stop the node and move its data away: `firstcome manual runbook/restore#go-back-to-before-a-mistake`",
         );
         Ok(config)
     }
@@ -331,7 +331,7 @@ fn existing_data_error(config: &Config) -> ExitError {
     let dir = config.settings.data_dir();
     let message = format!(
         "this host already has the data of node {name}, and nothing was changed. To replace it, stop \
-         the node, and move {} out of {}: `firstcome manual runbook/wrong-data`",
+         the node, and move {} out of {}: `firstcome manual runbook/restore#go-back-to-before-a-mistake`",
         dir.display(),
         dir.parent().unwrap_or(&dir).display()
     );

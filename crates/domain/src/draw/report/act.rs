@@ -11,7 +11,7 @@ use crate::kernel::version::Versioned;
 /// The most acts that have their own time. A further one adds to the last of its kind.
 const ACTS_MAX: usize = 100;
 
-/// What staff did. `docs/sell/fairness.md` defines each.
+/// What staff did. `docs/reference/draws.md` defines each.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum ActKind {
     /// The sale was paused at its opening or later, or its product was not on offer.

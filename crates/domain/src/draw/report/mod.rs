@@ -3,7 +3,7 @@
 //!
 //! A report starts at the freeze. It is updated by the functions that every rule uses to move
 //! units, end an entry or end an order, so no rule can leave a gap. Its rows refer to no user,
-//! entry or order, so they outlast erasure and retention. `docs/sell/fairness.md` defines each
+//! entry or order, so they outlast erasure and retention. `docs/reference/draws.md` defines each
 //! number.
 
 mod access;
