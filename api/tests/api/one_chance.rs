@@ -9,7 +9,8 @@ use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
 use firstcome_domain::{Action, Actor, Command, Outcome, Role, UserId, View as _};
 use firstcome_secrets::keyring::KeyLoader;
-use firstcome_services::mailboxes::fill_mailboxes;
+use firstcome_services::leader_job;
+use firstcome_services::mailboxes::FillMailboxes;
 use serde_json::{Value, json};
 
 use crate::accounts::{PASSWORD, admin, code, signed_up};
@@ -224,7 +225,8 @@ fn row(site: &Site, id: UserId) -> Arc<User> {
 
 /// Runs the leader's worker until these users have their mailbox.
 async fn fill(site: &Site, users: &[UserId]) {
-    let worker = fill_mailboxes(site.node.clone(), KeyLoader::new(site.node.clone(), &site.keys));
+    let job = FillMailboxes::new(KeyLoader::new(site.node.clone(), &site.keys));
+    let worker = leader_job::run(site.node.clone(), job);
     let filled = eventually(async || {
         let lacking = users.iter().find(|id| row(site, **id).lacks_mailbox());
         lacking.map_or(Ok(()), |id| Err(format!("no mailbox for {id}")))

@@ -1,7 +1,6 @@
 //! Once a day, the leader counts what is waiting for staff, and has the counts mailed to the admins.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use firstcome_domain::cluster::row::FeatureLevel;
 use firstcome_domain::command::DigestSend;
@@ -17,41 +16,46 @@ use firstcome_raft::Node;
 use firstcome_storage::query::{Attention, Direction, OrderFilter, ReadView};
 use jiff::Timestamp;
 
+use crate::leader_job::{JobError, LeaderJob, Progress};
 use crate::mail::Mailer;
 
-const PERIOD: Duration = Duration::from_secs(1);
 /// The hour of the mail, in the shop's time zone.
 const HOUR: i8 = 7;
 /// The most pages read of one list. Each page scans a bounded number of orders.
 const PAGES_MAX: usize = 20;
 
 /// Proposes the daily mail to admins each morning, if it is enabled and work is waiting for staff.
-/// Acts only on the leader, with `Feature::DailyMail` and a mail transport, and not while the shop
-/// is on hold. Never returns.
-pub async fn mail_digests(node: Node, mailer: Arc<Mailer>) {
-    // The latest morning on which this node has counted, even if nothing was waiting.
-    let mut counted = None;
-    loop {
-        tokio::time::sleep(PERIOD).await;
-        if !(node.is_leader()
-            && node.level().has(Feature::DailyMail)
-            && mailer.has_transport()
-            && node.runs_effects())
-        {
-            continue;
+pub(crate) struct DailyMail {
+    mailer: Arc<Mailer>,
+    /// The latest morning on which this node has counted, even if nothing was waiting.
+    counted: Option<Millis>,
+}
+
+impl DailyMail {
+    pub(crate) fn new(mailer: Arc<Mailer>) -> Self {
+        Self { mailer, counted: None }
+    }
+}
+
+impl LeaderJob for DailyMail {
+    const NAME: &'static str = "daily mail";
+
+    async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
+        let can_mail = self.mailer.has_transport() && node.runs_effects();
+        if !can_mail || !node.level().has(Feature::DailyMail) {
+            return Ok(Progress::Idle);
         }
         let now = node.log_time();
-        let Ok(Some(digest)) = node.read(|rows| due(rows, now, counted)) else { continue };
-        let action = Action::DigestSend(DigestSend(digest));
-        let command = Command::by_node(action);
-        // After a failure the mail is still due, so the next round repeats it.
-        let awaits_transfer =
-            node.read(|rows| !awaiting_transfer(rows, 1).is_empty()).unwrap_or(true);
-        if (digest.waiting == Waiting::default() && !awaits_transfer)
-            || node.propose(command).await.is_ok()
-        {
-            counted = Some(digest.morning);
+        let Some(digest) = node.read(|rows| due(rows, now, self.counted))? else {
+            return Ok(Progress::Idle);
+        };
+        let awaits_transfer = node.read(|rows| !awaiting_transfer(rows, 1).is_empty())?;
+        if digest.waiting != Waiting::default() || awaits_transfer {
+            // After a failure the mail is still due, so the next step repeats it. A refusal is final.
+            node.propose(Command::by_node(Action::DigestSend(DigestSend(digest)))).await?;
         }
+        self.counted = Some(digest.morning);
+        Ok(Progress::Idle)
     }
 }
 

@@ -4,6 +4,7 @@
 //! [`Services::start`] lists the workers, and [`Workers`] stops them as one. Mail, payments and
 //! webhooks follow the outbox pattern: a rule writes what is to be done into the log, the leader's
 //! worker does it and proposes the result, and the next leader continues from the rows.
+//! Simpler periodic work is a [`leader_job::LeaderJob`].
 //!
 //! [`application`] holds the hooks that Raft calls, and [`outbound`] the HTTP client that the
 //! services share.
@@ -20,12 +21,13 @@ pub mod backup;
 pub mod beacon;
 pub mod certificate;
 pub mod connection;
-pub mod countries;
-pub mod digest;
+mod countries;
+mod digest;
 pub mod draws;
 pub mod issuer;
 pub mod join;
 pub mod key_rotation;
+pub mod leader_job;
 pub mod load_shedding;
 pub mod mail;
 pub mod mailboxes;

@@ -4,52 +4,66 @@
 //! An account that does not open is skipped and tried again in the next round, because its key may
 //! be missing on this node alone.
 
-use std::time::Duration;
-
 use firstcome_domain::command::MailboxesFill;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::row::{User, UsersWithoutMailbox};
-use firstcome_domain::{Action, Command, Outcome, UserId, View as _};
+use firstcome_domain::{Action, Feature, UserId, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::account::{UnlockedAccount, mailbox};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
 
-/// The pause between two rounds over all such accounts.
-const PERIOD: Duration = Duration::from_secs(1);
-/// The pause between two batches, which leaves room in the log for purchases.
-const PAUSE: Duration = Duration::from_millis(20);
+use crate::leader_job::{JobError, LeaderJob, Progress, propose};
+
 const FIRST: UserId = UserId::new(0);
 const LAST: UserId = UserId::new(u128::MAX);
 
-/// Backfills the mailbox hash, which identifies the inbox behind an e-mail address, for accounts
-/// that lack one. Works in batches while this node is the leader. Never returns.
-pub async fn fill_mailboxes(node: Node, keyring: KeyLoader) {
-    let mut next = None;
-    loop {
-        let from = next.take().unwrap_or(FIRST);
-        if node.is_leader()
-            && keyring.follow().is_ok()
-            && let Ok(Some((batch, rest))) =
-                node.read(|rows| batch_from(rows, &keyring.keys(), from))
-            && (batch.users.is_empty() || propose(&node, batch).await)
-        {
-            next = rest;
+/// Fills in the mailbox hash, which identifies the inbox behind an e-mail address, for accounts that
+/// lack one.
+#[derive(Debug)]
+pub struct FillMailboxes {
+    keyring: KeyLoader,
+    /// The first user of the next batch, or `None` at the start of a round.
+    next: Option<UserId>,
+}
+
+impl FillMailboxes {
+    /// Creates the job.
+    pub fn new(keyring: KeyLoader) -> Self {
+        Self { keyring, next: None }
+    }
+}
+
+impl LeaderJob for FillMailboxes {
+    const NAME: &'static str = "mailboxes";
+
+    async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
+        let from = self.next.take().unwrap_or(FIRST);
+        // Another node may have rotated the key that these accounts need.
+        if !node.level().has(Feature::Admission) || self.keyring.follow().is_err() {
+            return Ok(Progress::Idle);
         }
-        tokio::time::sleep(if next.is_some() { PAUSE } else { PERIOD }).await;
+        let keys = self.keyring.keys();
+        let Some((batch, next)) = node.read(|rows| batch_from(rows, &keys, from))? else {
+            return Ok(Progress::Idle);
+        };
+        if !batch.users.is_empty() {
+            propose(node, Action::MailboxesFill(batch)).await?;
+        }
+        self.next = next;
+        Ok(if next.is_some() { Progress::More } else { Progress::Idle })
     }
 }
 
 /// Computes the mailbox hashes for a batch of users who lack one, starting at `from`. Also returns
-/// the first user of the next batch, if any. Returns `None` without a keyring, or below feature
-/// level 2.
+/// the first user of the next batch, if any. Returns `None` without a keyring.
 fn batch_from(
     rows: &ReadView,
     keys: &Keys,
     from: UserId,
 ) -> Option<(MailboxesFill, Option<UserId>)> {
-    let ring = keys.ring().filter(|_| rows.level() >= Level::SECOND)?;
+    let ring = keys.ring()?;
+
     let ids = rows.scan::<UsersWithoutMailbox>(from, LAST, MailboxesFill::ROWS_MAX + 1);
     let users = ids.iter().take(MailboxesFill::ROWS_MAX).filter_map(|id| {
         let user = rows.get::<User>(*id)?;
@@ -57,15 +71,4 @@ fn batch_from(
         Some((*id, mailbox(&ring.own, &email)))
     });
     Some((MailboxesFill { users: users.collect() }, ids.get(MailboxesFill::ROWS_MAX).copied()))
-}
-
-/// Proposes a batch of mailbox hashes to the cluster, and returns whether it was applied.
-async fn propose(node: &Node, batch: MailboxesFill) -> bool {
-    let action = Action::MailboxesFill(batch);
-    let outcome = node.propose(Command::by_node(action)).await.map(|reply| reply.outcome);
-    let is_done = matches!(outcome, Ok(Outcome::Done(_)));
-    if !is_done {
-        tracing::warn!(?outcome, "mailboxes of accounts were not filled in");
-    }
-    is_done
 }

@@ -12,66 +12,46 @@ use firstcome_domain::order_archive::select::Search;
 use firstcome_domain::order_archive::{
     ArchiveFile, ArchivedByCustomer, ArchivedOrder, Contents, FileId,
 };
-use firstcome_domain::{Action, Command, OrderId, Outcome, Refusal, UserId, View as _};
+use firstcome_domain::{Action, OrderId, UserId, View as _};
 use firstcome_raft::{Failure, Node};
 
-/// How often the leader looks for something to archive.
-const PERIOD: Duration = Duration::from_secs(1);
-/// The pause between two files, which leaves most of the time to purchases.
-const PAUSE: Duration = Duration::from_millis(200);
-/// The pause after a failed step.
-const RETRY_PAUSE: Duration = Duration::from_secs(5);
+use crate::leader_job::{JobError, LeaderJob, Progress, propose};
+
 /// Rows per read, so that requests are served between reads.
 const SCAN_STEP: usize = 100;
 
-/// Why a step removed nothing.
-#[derive(Debug, thiserror::Error)]
-enum StepError {
-    #[error("the leader or a majority could not store the file: check their disks and logs")]
-    NotStored,
-    #[error("rows or settings changed in the meantime: {0:?}")]
-    Refused(Refusal),
-    #[error(transparent)]
-    Node(#[from] Failure),
+/// Moves old orders to archive files, one file at a time, unless a restore awaits its operator.
+#[derive(Default)]
+pub(crate) struct ArchiveOrders {
+    search: Search,
 }
 
-/// Moves old orders to archive files while this node leads, unless a restore awaits its operator.
-/// Never returns.
-pub async fn archive_orders(node: Node) {
-    let mut search = Search::default();
-    loop {
-        let mut ahead = search;
-        let stepped = if node.runs_effects() { step(&node, &mut ahead).await } else { Ok(false) };
-        let pause = match stepped {
-            Ok(has_more) => {
-                search = ahead;
-                if has_more { PAUSE } else { PERIOD }
-            }
-            Err(error) => {
-                tracing::warn!(%error, "old orders were not archived; trying again");
-                RETRY_PAUSE
-            }
-        };
-        tokio::time::sleep(pause).await;
-    }
-}
+impl LeaderJob for ArchiveOrders {
+    const NAME: &'static str = "order archive";
+    /// Leaves most of the time to purchases.
+    const PAUSE: Duration = Duration::from_millis(200);
+    const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
-/// Advances `search` to the next batch of old orders, writes them to an archive file, and commits
-/// that file, which moves the orders out of the live state. Returns whether there may be more to
-/// archive.
-async fn step(node: &Node, search: &mut Search) -> Result<bool, StepError> {
-    let now = node.log_time();
-    let (contents, last) = node.read(|rows| (search.step(rows, now), rows.last_archive_file()))?;
-    if contents.is_empty() {
-        return Ok(!search.is_done());
-    }
-    let number = last.map_or(1, |file| file.id.number + 1);
-    let file =
-        node.store_archive_file(number, contents.clone()).await.ok_or(StepError::NotStored)?;
-    let action = Action::ArchiveCommit(contents.commit(file));
-    match node.propose(Command::by_node(action)).await?.outcome {
-        Outcome::Done(_) => Ok(true),
-        Outcome::Refused(refusal) => Err(StepError::Refused(refusal)),
+    async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
+        if !node.runs_effects() {
+            return Ok(Progress::Idle);
+        }
+        // The search advances on a copy, so that a step that fails is repeated with the same rows.
+        let mut search = self.search;
+        let now = node.log_time();
+        let (contents, last) =
+            node.read(|rows| (search.step(rows, now), rows.last_archive_file()))?;
+        if contents.is_empty() {
+            self.search = search;
+            return Ok(if search.is_done() { Progress::Idle } else { Progress::More });
+        }
+        let number = last.map_or(1, |file| file.id.number + 1);
+        let file = node.store_archive_file(number, contents.clone()).await;
+        let file = file.ok_or(JobError::NotStored)?;
+        // A majority now has the file, so this command may remove its rows from the state.
+        propose(node, Action::ArchiveCommit(contents.commit(file))).await?;
+        self.search = search;
+        Ok(Progress::More)
     }
 }
 

@@ -14,16 +14,16 @@ use crate::backup::Backups;
 use crate::beacon::Beacon;
 use crate::certificate::Certificates;
 use crate::connection::Connections;
-use crate::countries::fill_countries;
-use crate::digest::mail_digests;
+use crate::countries::FillCountries;
+use crate::digest::DailyMail;
 use crate::draws::DrawWorker;
 use crate::issuer::Issuers;
 use crate::key_rotation::KeyRotation;
 use crate::load_shedding::LoadShedder;
 use crate::mail::{MailWorker, Mailer};
-use crate::mailboxes::fill_mailboxes;
+use crate::mailboxes::FillMailboxes;
 use crate::names::{Site, watch_names};
-use crate::order_archive::archive_orders;
+use crate::order_archive::ArchiveOrders;
 use crate::original::look_for_original;
 use crate::payment::{PaymentWorker, Providers, Reconciler};
 use crate::picture_sizes::make_picture_sizes;
@@ -31,7 +31,7 @@ use crate::reopening::finish_reopenings;
 use crate::sale_feed::SaleFeed;
 use crate::webhook::{WebhookSender, WebhookWorker};
 use crate::workers::Workers;
-use crate::zone_offsets;
+use crate::zone_offsets::StoreZoneOffsets;
 
 /// What a node's workers and its API share.
 #[derive(Clone, Debug)]
@@ -115,8 +115,8 @@ impl Services {
         }
         workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
         workers.spawn("repair mail", report_repair(node.clone(), Arc::clone(&mailer)));
-        workers.spawn("daily mail", mail_digests(node.clone(), Arc::clone(&mailer)));
-        workers.spawn("zone offsets", zone_offsets::keep(node.clone()));
+        workers.spawn_job(node, DailyMail::new(Arc::clone(&mailer)));
+        workers.spawn_job(node, StoreZoneOffsets);
         let keyring = KeyLoader::new(node.clone(), keys);
         let outage = OutageMail::new(node.clone(), keyring, Arc::clone(&mailer), data_dir);
         workers.spawn("outage mail", outage.run());
@@ -135,13 +135,10 @@ impl Services {
         workers.spawn("webhooks", async move { webhooks.run().await });
         workers
             .spawn("draws", DrawWorker::new(node.clone(), keys, self.beacon).behind(gate()).run());
-        let rotation = KeyRotation::new(node.clone(), keys);
-        workers.spawn("key rotation", async move { rotation.run().await });
-        workers.spawn("order archive", archive_orders(node.clone()));
-        workers
-            .spawn("countries", fill_countries(node.clone(), KeyLoader::new(node.clone(), keys)));
-        workers
-            .spawn("mailboxes", fill_mailboxes(node.clone(), KeyLoader::new(node.clone(), keys)));
+        workers.spawn_job(node, KeyRotation::new(node.clone(), keys));
+        workers.spawn_job(node, ArchiveOrders::default());
+        workers.spawn_job(node, FillCountries(KeyLoader::new(node.clone(), keys)));
+        workers.spawn_job(node, FillMailboxes::new(KeyLoader::new(node.clone(), keys)));
         workers.spawn("picture sizes", make_picture_sizes(node.clone()));
         workers.spawn("alarms", log_alarms(node.clone()));
         workers.spawn("due alarms", self.due_alarms.watch(node.clone()));

@@ -6,7 +6,10 @@
 use std::collections::HashMap;
 use std::future::pending;
 
+use firstcome_raft::Node;
 use tokio::task::{AbortHandle, Id, JoinSet};
+
+use crate::leader_job::{self, LeaderJob};
 
 /// The running workers of a node. Dropping it stops them.
 #[derive(Debug, Default)]
@@ -27,6 +30,11 @@ impl Workers {
         tracing::debug!(worker = name, "worker started");
         let task = self.tasks.spawn(work);
         self.names.insert(task.id(), (name, task));
+    }
+
+    /// Starts a worker that runs the steps of `job` whenever `node` leads.
+    pub(crate) fn spawn_job<Job: LeaderJob + 'static>(&mut self, node: &Node, job: Job) {
+        self.spawn(Job::NAME, leader_job::run(node.clone(), job));
     }
 
     /// Stops the workers whose names satisfy `is_chosen`. Only tests need that.

@@ -70,7 +70,9 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     if has_new_zone {
         // The next delivery should already count its days in the new zone. If this fails, the leader catches up.
         call.await_applied(&reply).await?;
-        zone_offsets::store(&call.app.node).await;
+        if let Err(error) = zone_offsets::store(&call.app.node).await {
+            tracing::debug!(%error, "the leader will store the offsets of the time zone");
+        }
     }
     let settings = call.app.node.read(extra).unwrap_or_default();
     Ok(call.wrote(&ShopBody::of(shop, &settings), &reply)?.tagged(shop.row.version))

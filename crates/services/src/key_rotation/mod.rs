@@ -20,10 +20,8 @@ use firstcome_secrets::keys::{Keys, LoadedKeyring};
 use firstcome_secrets::seal::DataKey;
 use tokio::time::Instant;
 
-/// How often the leader checks whether there is anything to do.
-const PERIOD: Duration = Duration::from_secs(1);
-/// Between two batches: at most 640 users a second, so that purchases do not notice.
-const PAUSE: Duration = Duration::from_millis(100);
+use crate::leader_job::{JobError, LeaderJob, Progress};
+
 /// The pause before retrying users whose keys this node cannot open.
 const FAILED_PAUSE: Duration = Duration::from_mins(1);
 
@@ -37,6 +35,7 @@ pub struct KeyRotation {
     node: Node,
     keyring: KeyLoader,
     keys: Arc<Keys>,
+    pass: Pass,
 }
 
 impl std::fmt::Debug for KeyRotation {
@@ -47,6 +46,7 @@ impl std::fmt::Debug for KeyRotation {
 
 /// One pass over the users that are left to move: first by the master key, then by the key for
 /// e-mail addresses. It skips users that cannot be opened, so that they do not block the rest.
+#[derive(Clone, Copy)]
 struct Pass {
     by_email: bool,
     from: Cursor,
@@ -62,27 +62,28 @@ impl Pass {
     }
 }
 
+impl LeaderJob for KeyRotation {
+    const NAME: &'static str = "key rotation";
+    /// At most 640 users a second, so that purchases do not notice.
+    const PAUSE: Duration = Duration::from_millis(100);
+
+    async fn step(&mut self, _: &Node) -> Result<Progress, JobError> {
+        if !matches!(self.keyring.follow(), Ok(true)) {
+            return Ok(Progress::Idle);
+        }
+        self.step_keys().await;
+        let mut pass = self.pass;
+        let has_more = pass.at <= Instant::now() && self.move_users(&mut pass).await;
+        self.pass = pass;
+        Ok(if has_more { Progress::More } else { Progress::Idle })
+    }
+}
+
 impl KeyRotation {
     /// Creates the key rotation worker.
     pub fn new(node: Node, keys: &Keys) -> Self {
         let keyring = KeyLoader::new(node.clone(), keys);
-        Self { node, keys: keyring.keys(), keyring }
-    }
-
-    /// Advances cluster key rotations and re-encrypts users with the active keys, while this node
-    /// leads. Never returns.
-    pub async fn run(&self) {
-        let mut pass = Pass::after(Duration::ZERO);
-        loop {
-            let mut pause = PERIOD;
-            if self.node.is_leader() && matches!(self.keyring.follow(), Ok(true)) {
-                self.step_keys().await;
-                if pass.at <= Instant::now() && self.move_users(&mut pass).await {
-                    pause = PAUSE;
-                }
-            }
-            tokio::time::sleep(pause).await;
-        }
+        Self { node, keys: keyring.keys(), keyring, pass: Pass::after(Duration::ZERO) }
     }
 
     /// Proposes the next step of a cluster key rotation, if one is due.
@@ -115,7 +116,7 @@ impl KeyRotation {
             if moved + failed > 0 {
                 tracing::info!(moved, failed, "users were moved to the current keys");
             }
-            *pass = Pass::after(if failed > 0 { FAILED_PAUSE } else { PERIOD });
+            *pass = Pass::after(if failed > 0 { FAILED_PAUSE } else { Duration::ZERO });
             return false;
         };
         let users: Vec<_> =

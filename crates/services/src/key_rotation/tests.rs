@@ -130,7 +130,7 @@ fn rewrap_job_resumes_after_leader_kill() {
 
     for (runtime, node) in &members {
         let upkeep = KeyRotation::new(node.clone(), &both);
-        runtime.spawn(async move { upkeep.run().await });
+        runtime.spawn(crate::leader_job::run(node.clone(), upkeep));
     }
     until("some accounts have moved", || wrapped_by(&node, 1) < usize::from(ACCOUNTS));
     let (killed, _) = members.remove(leads(&members).expect("a leader"));
