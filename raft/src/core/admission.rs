@@ -28,7 +28,10 @@ impl Admission {
     pub(crate) fn enter(self: &Arc<Self>) -> Option<Permit> {
         let before = self.in_flight.fetch_add(1, Ordering::Relaxed);
         let permit = Permit(Arc::clone(self));
-        (before < self.limit).then_some(permit)
+        if before >= self.limit {
+            return None;
+        }
+        Some(permit)
     }
 
     /// Returns the number of commands that this node has admitted and not yet answered.

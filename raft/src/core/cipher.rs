@@ -3,6 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use firstcome_domain::Feature;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{RowSource, View as _};
@@ -37,7 +38,10 @@ impl CipherSlot {
         rows: &dyn RowSource,
         level: Level,
     ) -> Result<Option<Encryption>, NoKeysYet> {
-        let keyring = rows.get::<Keyring>(()).filter(|_| level >= Level::SECOND);
+        if !level.has(Feature::EncryptedBackups) {
+            return Ok(None);
+        }
+        let keyring = rows.get::<Keyring>(());
         let Some(version) = keyring.and_then(|it| Some(it.active()?.number)) else {
             return Ok(None);
         };

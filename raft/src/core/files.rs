@@ -45,7 +45,9 @@ pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error
     if let Some(detail) = mismatch(log.purged().as_ref(), log.vote().as_deref(), last) {
         return Err(Error::Corrupt { path: dir.path().to_owned(), detail: detail.to_owned() });
     }
-    if let Some(last) = last.filter(|_| log.has_skipped_damage()) {
+    if let Some(last) = last
+        && log.has_skipped_damage()
+    {
         log.purge(Mark { index: last.index(), bytes: codec::encode(&last).into() }, Box::new(drop));
     }
     Ok(())
@@ -62,7 +64,10 @@ pub(crate) fn mismatch(
         return Some("state.redb is older than the beginning of the log");
     }
     let vote = codec::decode::<Vote>(vote?).ok()?;
-    (vote.into_raft().leader_id.term < last?.term()).then_some("the log is older than state.redb")
+    if vote.into_raft().leader_id.term >= last?.term() {
+        return None;
+    }
+    Some("the log is older than state.redb")
 }
 
 /// Runs `work` on tokio's blocking thread pool and returns its result. A simulation runs it inline.

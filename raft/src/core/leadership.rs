@@ -239,13 +239,19 @@ impl Leadership {
     /// suspended.
     pub(crate) fn leader_within(&self, span: Duration) -> Option<u64> {
         let metrics = self.metrics.borrow_watched();
-        let leader = metrics.current_leader.filter(|_| !self.has_withdrawn())?;
+        let leader = metrics.current_leader?;
+        if self.has_withdrawn() {
+            return None;
+        }
         let heard = if leader == self.id {
             !self.is_suspended() && self.was_acked(&metrics, span)
         } else {
             self.heard_leader.lock().is_some_and(|at| at.elapsed() < span)
         };
-        heard.then_some(leader)
+        if !heard {
+            return None;
+        }
+        Some(leader)
     }
 
     /// Returns whether this node is the elected leader and is not suspended, with or without a
@@ -259,7 +265,10 @@ impl Leadership {
     /// Returns the term in which this node is the elected leader, or `None` if it is not.
     pub(crate) fn leading_term(&self) -> Option<u64> {
         let term = self.metrics.borrow_watched().vote.leader_id.term;
-        self.is_leader().then_some(term)
+        if !self.is_leader() {
+            return None;
+        }
+        Some(term)
     }
 
     /// Whether this leader heard from a majority lately; a lone voter always has.

@@ -149,7 +149,11 @@ impl Links {
     fn read_if_recent<T>(&self, id: u64, read: impl FnOnce(&Peer) -> T) -> Option<T> {
         let peers = self.peers.lock();
         let peer = peers.get(&id)?;
-        peer.heard.is_some_and(|(_, last)| last.elapsed() < self.silence_max).then(|| read(peer))
+        if peer.heard.is_some_and(|(_, last)| last.elapsed() < self.silence_max) {
+            Some(read(peer))
+        } else {
+            None
+        }
     }
 
     /// Returns the round trip to the most distant member whose link is not blocked, or zero if none

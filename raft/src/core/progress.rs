@@ -107,7 +107,7 @@ impl Core {
             Some("it cannot call the leader")
         } else {
             let is_lossy = states.contains(&LinkState::DropsLargePackets);
-            is_lossy.then_some("large packets are lost between it and the leader")
+            if is_lossy { Some("large packets are lost between it and the leader") } else { None }
         }
     }
 

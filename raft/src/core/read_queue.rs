@@ -43,7 +43,8 @@ impl Rounds {
         let mut readers = vec![self.queue.recv().await?];
         readers.extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
         let is_crowd = readers.len() >= CROWD_MIN;
-        self.not_before = is_crowd.then(|| tokio::time::Instant::now() + CROWD_PAUSE);
+        self.not_before =
+            if is_crowd { Some(tokio::time::Instant::now() + CROWD_PAUSE) } else { None };
         Some(readers)
     }
 }

@@ -45,7 +45,11 @@ pub(crate) async fn run(core: Arc<Core>) {
         let verdict = if voters == 0 { None } else { clock::verdict(&offsets, voters, max_ms) };
         let is_majority = |others: usize| voters > 0 && (others + 1) * 2 > voters;
         let is_too_slow = verdict.is_none() && last.is_none() && is_majority(offsets.len() + slow);
-        slow_since = slow_since.or_else(|| Some(Instant::now())).filter(|_| is_too_slow);
+        if !is_too_slow {
+            slow_since = None;
+        } else if slow_since.is_none() {
+            slow_since = Some(Instant::now());
+        }
         let undecided = if verdict.is_none() && is_majority(offsets.len()) {
             let ahead_ms = offsets.iter().max_by_key(|it| it.abs()).map_or(0, |it| -it);
             Some(format!(
@@ -133,7 +137,7 @@ async fn read_clocks(core: &Arc<Core>) -> Readings {
                     let way = i64::try_from(trip.as_millis() / 2).unwrap_or(0);
                     let is_timely = trip < core.options.clock_max;
                     slow.fetch_add(usize::from(!is_timely), Ordering::Relaxed);
-                    is_timely.then(|| now + way - core.clock.wall())
+                    if is_timely { Some(now + way - core.clock.wall()) } else { None }
                 }
                 Ok(Response::Failed(PeerError::Removed)) => {
                     let reason = format!("{} says this node was removed", node.name);

@@ -31,7 +31,10 @@ async fn check(core: &Core) -> Option<()> {
     let heartbeat = core.options.heartbeat;
     let current_vote = || core.leadership.metrics().borrow_watched().vote;
     let vote = current_vote();
-    let leader = vote.committed.then_some(vote.leader_id.node_id)?;
+    if !vote.committed {
+        return None;
+    }
+    let leader = vote.leader_id.node_id;
     let seen = core.membership();
     let turn = seen.voter_ids().filter(|id| *id != leader).position(|id| id == core.id())?;
     // After one heartbeat period, a live leader has been heard again, and a dying one has closed

@@ -61,14 +61,20 @@ pub(crate) fn applied_of(reader: &SnapshotReader, state: &State) -> Applied {
 /// Otherwise returns `None`.
 pub(crate) fn stale_read(is_leader: bool, state: &State) -> Option<Revision> {
     let unasked = armed(if is_leader { Bug::LeaseReadAfterPause } else { Bug::StaleFollowerRead });
-    unasked.then(|| state.applied().revision.unwrap_or_default())
+    if !unasked {
+        return None;
+    }
+    Some(state.applied().revision.unwrap_or_default())
 }
 
 /// If [`Bug::WipedNodeKeepsId`] is armed, returns the old id under which a wiped node wrongly
 /// rejoins: that of the founder called `name`, or else 1. Otherwise returns `None`.
 pub(crate) fn former_id(founders: &BTreeMap<u64, Address>, name: &str) -> Option<u64> {
     let own = founders.iter().find(|(_, address)| address.name == name);
-    armed(Bug::WipedNodeKeepsId).then(|| own.map_or(1, |(id, _)| *id))
+    if !armed(Bug::WipedNodeKeepsId) {
+        return None;
+    }
+    Some(own.map_or(1, |(id, _)| *id))
 }
 
 /// Fakes an unreachable peer's acknowledgement of the first append, for

@@ -76,7 +76,8 @@ impl FatalErrorSlot {
             reason = format!("{reason}: {cause}");
             source = cause.source();
         }
-        let damage = matches!(error, Error::Corrupt { .. }).then_some(DamageKind::Corrupt);
+        let damage =
+            if matches!(error, Error::Corrupt { .. }) { Some(DamageKind::Corrupt) } else { None };
         self.fill(storage_exit_code(error), reason, damage);
     }
 

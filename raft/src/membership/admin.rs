@@ -193,7 +193,7 @@ pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     let seen = &metrics.membership_config;
     let is_decided = seen.log_id() == metrics.committed_membership_config.log_id();
     let is_half = seen.membership().get_joint_config().len() > 1;
-    seen.log_id().filter(|_| is_half && is_decided)
+    if is_half && is_decided { seen.log_id() } else { None }
 }
 
 /// Completes a half-done change of voters, if this node leads with a quorum. If it is not among the
@@ -407,7 +407,9 @@ async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerErr
         MembershipChange::Replace { old, new } => (Some(old), Some(new)),
     };
     if gone == Some(core.id()) {
-        if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
+        if let Some(new) = new
+            && seen.voter_ids().count() == 1
+        {
             // The only voter's replacement must become a voter before it can take over.
             if let Some(why) = why_ineligible(core, new).await {
                 return Err(rejected(why));

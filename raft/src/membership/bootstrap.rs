@@ -64,7 +64,7 @@ fn create(
     identity: &Identity,
     is_founding: bool,
 ) -> Result<DataDir, StartError> {
-    let first_level = is_founding.then_some(options.first_level.0);
+    let first_level = if is_founding { Some(options.first_level.0) } else { None };
     let identity = Identity { first_level, ..identity.clone() };
     Ok(DataDir::create_on(Arc::clone(&options.disk), &options.data_dir, &identity)?)
 }
@@ -114,7 +114,9 @@ pub(crate) async fn first_start(
                 .to_owned(),
         ));
     }
-    let Some(listener) = listener.filter(|_| !(alone && options.bootstrap)) else {
+    // The only founder has nobody to wait for.
+    let peers_listener = if alone && options.bootstrap { None } else { listener };
+    let Some(listener) = peers_listener else {
         let uuid = uuid::Uuid::new_v4().to_string();
         return create(options, &identity(&uuid, 0, 1, &options.name), options.bootstrap);
     };
@@ -254,7 +256,10 @@ fn refuse_if_outnumbered(
     incompatible: Vec<StartError>,
 ) -> Result<(), StartError> {
     let is_outnumbered = incompatible.len() * 2 >= options.peers.len();
-    incompatible.into_iter().next().filter(|_| is_outnumbered).map_or(Ok(()), Err)
+    if is_outnumbered && let Some(error) = incompatible.into_iter().next() {
+        return Err(error);
+    }
+    Ok(())
 }
 
 /// Sends one bootstrap request to a peer whose identity is not known yet, and returns its reply.

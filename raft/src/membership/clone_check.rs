@@ -97,7 +97,11 @@ async fn original(core: &Core) -> Option<String> {
     let (BootstrapReply::Taken { cluster_uuid, node_id, .. }, _) = call.await.ok()? else {
         return None;
     };
-    (cluster_uuid == core.identity.cluster_uuid && node_id == core.id()).then(|| address.clone())
+    if cluster_uuid == core.identity.cluster_uuid && node_id == core.id() {
+        Some(address.clone())
+    } else {
+        None
+    }
 }
 
 /// Asks the node at a peer address for its cluster's UUID. Returns `None` if nothing answers in

@@ -146,7 +146,10 @@ impl EmptyNode<'_> {
             return None;
         }
         let (at, peer) = self.announced.lock().clone()?;
-        (at.elapsed() < EMPTY_TIME).then_some(peer)
+        if at.elapsed() >= EMPTY_TIME {
+            return None;
+        }
+        Some(peer)
     }
 
     /// Returns the id of a member of a shop that has called this node within [`EMPTY_TIME`], or at any

@@ -42,7 +42,10 @@ async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
     let Ok(raise) = core.read(|rows| core.application.raise_new_cluster(rows, next)) else {
         return false;
     };
-    let Some(raise) = raise.filter(|_| next <= wanted) else { return true };
+    let Some(raise) = raise else { return true };
+    if next > wanted {
+        return true;
+    }
     if !leads {
         return false;
     }

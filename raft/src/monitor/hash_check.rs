@@ -85,7 +85,8 @@ pub(crate) async fn compare(core: &Core) {
         None => {}
     }
     if differs || voters.iter().all(Option::is_some) {
-        core.health.set_differs_at(differs.then_some(revision));
+        let differs_at = if differs { Some(revision) } else { None };
+        core.health.set_differs_at(differs_at);
     }
 }
 

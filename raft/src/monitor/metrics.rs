@@ -49,7 +49,10 @@ fn leadership(core: &Core, registry: &mut Registry) {
     let lags = Family::<[_; 1], Gauge>::default();
     for (id, matched) in metrics.replication.iter().flatten() {
         let member = metrics.membership_config.get_node(id);
-        let Some(member) = member.filter(|_| *id != core.id()) else { continue };
+        let Some(member) = member else { continue };
+        if *id == core.id() {
+            continue;
+        }
         let lag = last.saturating_sub(matched.as_ref().map_or(0, |matched| matched.index));
         let lag = i64::try_from(lag).unwrap_or(i64::MAX);
         lags.get_or_create(&[("peer", member.name.clone())]).set(lag);

@@ -48,7 +48,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let contact = ago.and_then(|ago| Instant::now().checked_sub(ago));
         core.leadership.record_quorum_contact(ago);
         let mut at = progress.in_sync_at.lock();
-        *at = (*at).max(contact).filter(|_| stays);
+        *at = if stays { (*at).max(contact) } else { None };
     }
 }
 

@@ -15,8 +15,8 @@ pub(crate) async fn others_may_serve(core: &Core) -> bool {
         return true;
     }
     let unheard = others().filter(|(id, _)| !core.links.is_heard(**id));
-    let dialed =
-        unheard.map(async |(id, node)| (!core.pool.refuses(*id, node).await).then_some(*id));
+    let dialed = unheard
+        .map(async |(id, node)| if core.pool.refuses(*id, node).await { None } else { Some(*id) });
     let silent: BTreeSet<u64> = join_all(dialed).await.into_iter().flatten().collect();
     let halves = seen.membership().get_joint_config();
     halves.iter().all(|half| half.intersection(&silent).count() * 2 > half.len())

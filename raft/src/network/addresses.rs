@@ -49,7 +49,10 @@ impl Addresses {
     /// `tried`. It is worth trying because the settings may be newer than the membership.
     pub(crate) fn other(&self, name: &str, tried: &str) -> Option<&str> {
         let configured = self.configured.get(name)?;
-        (configured != tried).then_some(configured)
+        if configured == tried {
+            return None;
+        }
+        Some(configured)
     }
 
     /// Stores the peer addresses of these members. The addresses of other nodes are kept.

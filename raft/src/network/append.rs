@@ -172,7 +172,10 @@ fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRe
     });
     let rest = append.entries.split_off(fits?.max(1));
     let prev = append.entries.last()?.log_id;
-    (!rest.is_empty()).then_some(AppendRequest {
+    if rest.is_empty() {
+        return None;
+    }
+    Some(AppendRequest {
         vote: append.vote,
         prev_log_id: Some(prev),
         leader_commit: append.leader_commit,

@@ -117,11 +117,11 @@ impl<T: Serialize + DeserializeOwned> Frame for Handshake<T> {
         let release = String::from_utf8(body.split_to(length).to_vec());
         let release = release.map_err(|_| error("not a release"))?;
         let version = PeerVersion { oldest, newest, release };
-        let value = version
-            .is_compatible_with(&PeerVersion::own())
-            .then(|| codec::decode(&body))
-            .transpose();
-        Ok(Self { version, value: value? })
+        // The body of an incompatible peer may have another format.
+        if !version.is_compatible_with(&PeerVersion::own()) {
+            return Ok(Self { version, value: None });
+        }
+        Ok(Self { version, value: Some(codec::decode(&body)?) })
     }
 }
 

@@ -78,7 +78,8 @@ impl IncompatiblePeers {
         let incompatible_peers = self.0.members.lock();
         let among: Vec<&Incompatibility> =
             voters.iter().filter_map(|id| incompatible_peers.get(id)).collect();
-        let first = among.first().filter(|_| among.len() * 2 > voters.len()).copied().cloned();
+        let are_majority = among.len() * 2 > voters.len();
+        let first = if are_majority { among.first().copied().cloned() } else { None };
         let has_other_key = matches!(first, Some(Incompatibility::Key(_)));
         self.0.has_other_key.store(has_other_key, Ordering::Relaxed);
         let count = among.len();

@@ -189,7 +189,7 @@ impl PeerMemory {
             !self.has_withdrawn.load(Ordering::Relaxed) && self.fatal.damage().is_none();
         let reported = self.remembered.lock().positions.get(&id).copied().unwrap_or_default();
         let acknowledged = self.acknowledged.lock().get(&id).copied();
-        let own = takes_part.then(|| self.own_position());
+        let own = if takes_part { Some(self.own_position()) } else { None };
         Recollection { own, reported, acknowledged, leader_starts: self.leader_starts() }
     }
 
@@ -229,8 +229,11 @@ impl PeerMemory {
         // vote is read last.
         let last = self.log.last_index().unwrap_or(0).max(self.state.applied().index());
         let has_lost = last < index && self.voted_for() <= Some(vote.into_raft().leader_id);
-        (has_lost && !armed(Bug::LostEntriesUnnoticed))
-            .then(|| format!("it had acknowledged entry {index}, and its log ends at {last}"))
+        if has_lost && !armed(Bug::LostEntriesUnnoticed) {
+            Some(format!("it had acknowledged entry {index}, and its log ends at {last}"))
+        } else {
+            None
+        }
     }
 
     /// Checks log ids that a leader has sent, before Raft acts on them. Fails if they conflict with

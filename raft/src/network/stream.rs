@@ -187,10 +187,10 @@ pub(crate) fn put_frame(buffer: &mut Vec<u8>, fill: impl FnOnce(&mut Vec<u8>)) -
     buffer.extend_from_slice(&[0; HEAD_BYTES]);
     fill(buffer);
     let (head, body) = buffer[start..].split_at_mut(HEAD_BYTES);
-    let length = u32::try_from(body.len()).ok().filter(|_| body.len() <= FRAME_BYTES_MAX);
-    let Some(length) = length else {
+    if body.len() > FRAME_BYTES_MAX {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "frame too large"));
-    };
+    }
+    let length = u32::try_from(body.len()).map_err(io::Error::other)?;
     head.copy_from_slice(&length.to_le_bytes());
     Ok(())
 }

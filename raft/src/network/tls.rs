@@ -235,8 +235,8 @@ impl PeerKeys {
         let left = deadline.duration_since(tokio::time::Instant::now());
         let finish =
             async |config| within(left, begun.into_stream(config)).await.map(TlsStream::from);
-        if let Some((config, requests)) =
-            self.join_calls.as_ref().filter(|_| name.starts_with(JOINING_PREFIX))
+        if let Some((config, requests)) = self.join_calls.as_ref()
+            && name.starts_with(JOINING_PREFIX)
         {
             let stream = finish(Arc::clone(config)).await?;
             let key = stream.get_ref().1.peer_certificates().and_then(public_key);

@@ -17,7 +17,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     let period = options.snapshot_interval.min(Duration::from_secs(1));
     let mut marked_at = Instant::now();
     // The last process may have skipped a command, and died before it was purged.
-    let skipped_before = options.skip_failed_commands.then(|| core.applied.get());
+    let skipped_before = if options.skip_failed_commands { Some(core.applied.get()) } else { None };
     loop {
         core.next_period(period).await;
         if purge_damage(&core).await.and(purge_skipped(&core, skipped_before).await).is_err() {

@@ -249,8 +249,11 @@ impl Node {
             options,
             application,
         });
-        core.health.disk.lock().repairs =
-            (!core.options.peer_keys.has_certificate()).then_some(core.options.repair);
+        core.health.disk.lock().repairs = if !core.options.peer_keys.has_certificate() {
+            Some(core.options.repair)
+        } else {
+            None
+        };
         scrub::report_repairs(&core);
         let old_id = damage.as_ref().and_then(|record| record.roster.node_id);
         match damage {

@@ -410,7 +410,7 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             // The request does not name the leader that handed over: it is the one of the term before.
             let own = core.leadership.metrics().borrow_watched().vote;
             let is_next = rpc.vote.leader_id.term == own.leader_id.term + 1;
-            rpc.leadership_transfer_from = (r.transfer && is_next).then_some(own);
+            rpc.leadership_transfer_from = if r.transfer && is_next { Some(own) } else { None };
             let reply =
                 if r.pre { core.raft.pre_vote(rpc).await } else { core.raft.vote(rpc).await };
             match reply {

@@ -178,7 +178,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let id = self.decode::<stored::LogId>(&bytes)?.into_raft();
         // The mark may be on disk although the entry it names was truncated.
         let known = self.log.last_index().is_some_and(|last| id.index <= last);
-        Ok(known.then_some(id))
+        if known { Ok(Some(id)) } else { Ok(None) }
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>

@@ -35,8 +35,13 @@ pub(crate) async fn run(core: Arc<Core>) {
         })
         .await;
         // A majority that answers heartbeats but stores nothing is no use either.
-        let ago = core.leadership.since_quorum_contact().filter(|_| !core.is_leader_stalled());
-        let Some(ago) = ago.filter(|ago| *ago < OUTAGE_MIN) else { continue };
+        if core.is_leader_stalled() {
+            continue;
+        }
+        let Some(ago) = core.leadership.since_quorum_contact() else { continue };
+        if ago >= OUTAGE_MIN {
+            continue;
+        }
         if outage.time_without_quorum().saturating_sub(ago) <= OUTAGE_MIN {
             outage.record_quorum(ago);
             if outage.is_save_due() && save(&core).await.is_err() {

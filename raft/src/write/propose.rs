@@ -340,10 +340,10 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
     }
     let answer = || {
         core.read(|rows| {
-            let clock = core.clock.is_fit().then(|| core.clock.now());
+            let clock = if core.clock.is_fit() { Some(core.clock.now()) } else { None };
             let answer = core.application.answer_early(command, rows, clock)?;
             let (EarlyAnswer::FromCurrent(outcome) | EarlyAnswer::FromRecent(outcome)) = &answer;
-            is_wanted(outcome).then(|| (answer, rows.applied()))
+            if is_wanted(outcome) { Some((answer, rows.applied())) } else { None }
         })
         .ok()
         .flatten()

@@ -109,7 +109,12 @@ pub(super) fn node_id(certificate: &CertificateDer<'_>) -> Option<u64> {
     let mut ids = certificate.valid_dns_names().filter_map(|name| {
         name.strip_suffix(NodeCertificate::DOMAIN)?.strip_suffix('.')?.parse().ok()
     });
-    ids.next().filter(|_| ids.next().is_none())
+    let id = ids.next()?;
+    // A certificate that names two nodes identifies neither.
+    if ids.next().is_some() {
+        return None;
+    }
+    Some(id)
 }
 
 /// Fails if `certified`, the node id in a certificate, differs from `id`. `None` means that no

@@ -100,10 +100,12 @@ impl Survivor {
             log_time_ms,
             members: peers.collect(),
             voters: members.get_joint_config().clone(),
-            damage: DamageRecord::read(dir.disk(), dir.path())?
-                .filter(|it| it.stage != Stage::Joining)
-                .map(|it| it.kind)
-                .or(is_stale.then_some(DamageKind::Stale)),
+            damage: match DamageRecord::read(dir.disk(), dir.path())? {
+                // A node that is joining again has already moved its damaged files aside.
+                Some(record) if record.stage != Stage::Joining => Some(record.kind),
+                _ if is_stale => Some(DamageKind::Stale),
+                _ => None,
+            },
         })
     }
 
