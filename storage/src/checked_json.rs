@@ -29,5 +29,8 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     let mut value: Value = serde_json::from_slice(bytes).ok()?;
     let stored = value.as_object_mut()?.remove(FIELD);
     let is_intact = stored.is_none_or(|stored| stored == checksum(value.clone()));
-    serde_json::from_value(value).ok().filter(|_| is_intact)
+    if !is_intact {
+        return None;
+    }
+    serde_json::from_value(value).ok()
 }

@@ -23,7 +23,10 @@ pub(crate) fn unless<E>(bug: Bug, step: impl FnOnce() -> Result<(), E>) -> Resul
 /// Returns the receipts index if [`Bug::ReceiptNotInSnapshot`] is armed, so that it is left empty
 /// when a snapshot is installed. Otherwise returns `None`.
 pub(crate) fn index_lost_with_snapshot() -> Option<TableId> {
-    armed(Bug::ReceiptNotInSnapshot).then_some(ReceiptsByScope::TABLE)
+    if !armed(Bug::ReceiptNotInSnapshot) {
+        return None;
+    }
+    Some(ReceiptsByScope::TABLE)
 }
 
 /// Returns the entry's time `now`, or the wall clock if that is later and

@@ -99,7 +99,7 @@ impl BlobFile {
             return Err(Error::missing(&path, io::ErrorKind::NotFound.into()));
         }
         let pages = PageCheck::default();
-        let db = exists.then(|| open(&path, &pages)).transpose()?;
+        let db = if exists { Some(open(&path, &pages)?) } else { None };
         if let Some(db) = &db
             && file::identity(db, &path)? != locked.state_identity
         {

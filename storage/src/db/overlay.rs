@@ -44,7 +44,7 @@ impl Overlay {
             let take = room.min(len - done);
             let step = (at / BLOCK_BYTES, start, done, take);
             done += take;
-            (take > 0).then_some(step)
+            if take > 0 { Some(step) } else { None }
         })
     }
 

@@ -109,7 +109,10 @@ impl Page {
 
     /// Returns `Some` if the used part of the page, `bytes[..end]`, matches its checksum.
     fn matches(&self, bytes: &[u8], end: usize) -> Option<()> {
-        (xxh3_128(bytes.get(..end)?).to_le_bytes() == self.checksum).then_some(())
+        if xxh3_128(bytes.get(..end)?).to_le_bytes() != self.checksum {
+            return None;
+        }
+        Some(())
     }
 
     /// Verifies a branch page and returns its children; `None` if it is damaged. The layout is an
@@ -135,11 +138,18 @@ impl Page {
         let values = end_of(bytes, key_bytes, 4, value_ends + ends_bytes(value_bytes), rows)?;
         let value_end = |count| end_of(bytes, value_bytes, value_ends, values, count);
         self.matches(bytes, value_end(rows)?)?;
+        // Only the rows of a catalogue lead to further pages.
+        if !is_catalogue {
+            return Some(Vec::new());
+        }
         let mut roots = Vec::new();
-        for at in (0..rows).filter(|_| is_catalogue) {
+        for at in 0..rows {
             // Its kind and length, then its root and the two widths, each after a flag.
             let table = bytes.get(value_end(at)?..value_end(at + 1)?)?;
-            let width = |at: usize| u32_at(table, at + 1).filter(|_| table[at] != 0);
+            let width = |at: usize| {
+                let bytes = u32_at(table, at + 1)?;
+                if table[at] == 0 { None } else { Some(bytes) }
+            };
             let tree = Tree { key_bytes: width(42), value_bytes: width(47), is_catalogue: false };
             if *table.get(9)? != 0 {
                 roots.push(Self::root(table, 10, tree)?);

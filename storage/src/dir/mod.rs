@@ -282,7 +282,7 @@ impl DataDir {
             .unwrap_or_default()
             .into_iter()
             .filter(|name| name.to_str().is_some_and(is_leftover));
-        let unverified = verify.then(|| INDEX_FILE.into());
+        let unverified = if verify { Some(INDEX_FILE.into()) } else { None };
         for name in leftovers.chain([NODE_JSON_NEW.into(), CREATING.into()]).chain(unverified) {
             let leftover = locked.path.join(name);
             locked.disk.remove(&leftover).map_err(|error| Error::io(&leftover, error))?;

@@ -33,7 +33,10 @@ impl QuorumFile {
         let (at, rest) = bytes.split_first_chunk()?;
         let at = i64::from_be_bytes(*at);
         let check = i64::from_be_bytes(rest.try_into().ok()?);
-        (check == !at).then_some(Millis::new(at))
+        if check != !at {
+            return None;
+        }
+        Some(Millis::new(at))
     }
 
     /// Durably saves `at` as the time of the last contact with a quorum. A failure is only logged:

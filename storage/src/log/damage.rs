@@ -55,7 +55,10 @@ impl Log {
     /// Returns the last entry that may be unreadable, unless it was purged since.
     pub fn last_unreadable(&self) -> Option<u64> {
         let entry = self.shared().damage.lock().entry?;
-        (self.shared().queue.lock().purged_index() < Some(entry)).then_some(entry)
+        if self.shared().queue.lock().purged_index() >= Some(entry) {
+            return None;
+        }
+        Some(entry)
     }
 
     /// Returns how far the log must be purged to delete its damaged files; `None` if it has none.
@@ -63,7 +66,10 @@ impl Log {
         let segment = self.shared().damage.lock().segment;
         let index = self.shared().index.lock();
         let exists = index.segments.front()?.number <= segment;
-        exists.then(|| index.last_upto(segment, u64::MAX).unwrap_or(0))
+        if !exists {
+            return None;
+        }
+        Some(index.last_upto(segment, u64::MAX).unwrap_or(0))
     }
 
     /// Reads the first segment from number `from` on past the kernel's cache, and records any damage.
@@ -74,7 +80,7 @@ impl Log {
             return Ok(None);
         };
         let is_last = index.segments.back().is_some_and(|last| last.number == segment.number);
-        let end = is_last.then_some(index.end);
+        let end = if is_last { Some(index.end) } else { None };
         drop(index);
         let damage = match segment.first_damage(end) {
             // The place is unknown, so every entry in the file counts as damaged.

@@ -338,7 +338,7 @@ impl Log {
             .scan(0, |sum, entry| {
                 let before = *sum;
                 *sum += entry.bytes.len();
-                (before <= bytes_max).then(|| entry.clone())
+                if before <= bytes_max { Some(entry.clone()) } else { None }
             })
             .collect();
         let older = if memory_from > first {

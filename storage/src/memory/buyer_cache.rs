@@ -30,7 +30,11 @@ impl BuyerCache {
             Address::TABLE => {
                 let (owner, id): (UserId, AddressId) = key.decode()?;
                 let default = self.default_address(owner)?;
-                matches!(&default.row, Some(AnyRow::Address(it)) if it.id == id).then_some(default)
+                if matches!(&default.row, Some(AnyRow::Address(it)) if it.id == id) {
+                    Some(default)
+                } else {
+                    None
+                }
             }
             _ => None,
         }

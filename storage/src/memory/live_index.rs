@@ -187,7 +187,10 @@ impl IndexCursor {
         let begin = keys.len();
         let indexes = indexes.read();
         let found = indexes.0.iter().find(|(id, _)| *id == self.table);
-        let Some((_, index)) = found.filter(|_| !self.ended) else {
+        if self.ended {
+            return;
+        }
+        let Some((_, index)) = found else {
             self.ended = true;
             return;
         };
@@ -232,7 +235,7 @@ impl IndexCursor {
                 found.push(key);
             }
             examined += 1;
-            last = (found.len() == enough || examined == EXAMINED_MAX).then_some(key);
+            last = if found.len() == enough || examined == EXAMINED_MAX { Some(key) } else { None };
             last.is_none()
         };
         let low = self.low.as_ref();

@@ -44,7 +44,10 @@ impl<K: Ord + Copy, V> SortedMap<K, V> {
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
         let Position(leaf, at) = self.position(|other| other < key);
         let (found, value) = &self.leaves.get(leaf)?[at];
-        (found == key).then_some(value)
+        if found != key {
+            return None;
+        }
+        Some(value)
     }
 
     /// The value of a key, or else where to [`insert`](Self::insert) it.

@@ -284,7 +284,7 @@ impl MemoryScan {
             self.ahead.extend(slot.map(|slot| (key, slot.clone())));
             examined += 1;
             let is_enough = self.ahead.len() == self.wanted || examined == EXAMINED_MAX;
-            last = is_enough.then_some(key);
+            last = if is_enough { Some(key) } else { None };
             !is_enough
         };
         {

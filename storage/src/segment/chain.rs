@@ -43,7 +43,10 @@ pub(super) fn name(number: u64) -> String {
 /// The number of the segment with this name, if it is the name of one.
 pub(crate) fn number(file_name: &OsStr) -> Option<u64> {
     let number = file_name.to_str()?.strip_prefix(PREFIX)?.parse().ok()?;
-    (name(number).as_str() == file_name).then_some(number)
+    if name(number).as_str() != file_name {
+        return None;
+    }
+    Some(number)
 }
 
 /// Whether one of these names is that of a segment.
@@ -357,7 +360,8 @@ impl Replay {
 
     fn segment(&mut self, segment: Arc<Segment>, bytes: &[u8]) -> Result<(), Error> {
         let number = segment.number;
-        let start = self.resumes_at.filter(|_| self.index.segments.is_empty()).unwrap_or(0);
+        let is_first = self.index.segments.is_empty();
+        let start = if is_first { self.resumes_at.unwrap_or(0) } else { 0 };
         self.index.segments.push_back(Arc::clone(&segment));
         (self.at, self.is_sealed, self.len) = (start, false, frame::to_u64(bytes.len()));
         let mut last_frame = 0;

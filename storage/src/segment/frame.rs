@@ -217,7 +217,7 @@ impl Header {
             reserved: rest.u32()?,
             hash: rest.u64()?,
         };
-        (header.encode(segment) == *bytes).then_some(header)
+        if header.encode(segment) == *bytes { Some(header) } else { None }
     }
 }
 
@@ -275,7 +275,10 @@ pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     let header = header.ok_or("the header of a frame is damaged")?;
     let payload = bytes.get(HEADER_BYTES..).unwrap_or_default();
     let is_whole = payload.len() == to_usize(header.len) && xxh3_64(payload) == header.hash;
-    is_whole.then_some(payload).ok_or("a frame does not match its checksum")
+    if !is_whole {
+        return Err("a frame does not match its checksum");
+    }
+    Ok(payload)
 }
 
 /// Returns whether a payload at file offset `offset` looks like a torn write: its part in some

@@ -91,7 +91,10 @@ impl Index {
         let oldest = self.segments.front()?;
         let newest = self.segments.back()?;
         let needed = self.first_segment().unwrap_or(newest.number);
-        (oldest.number < needed).then(|| Arc::clone(oldest))
+        if oldest.number >= needed {
+            return None;
+        }
+        Some(Arc::clone(oldest))
     }
 
     /// Returns the extents that hold `first..=last`, in order. Stops after `bytes_max`, but returns

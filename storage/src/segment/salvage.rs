@@ -44,7 +44,9 @@ fn intact_end(
         let mut replay = Replay::resuming(at, owner);
         match replay.segments(disk, dir, open, numbers.get(first..)?) {
             Ok(abandoned) => {
-                let known_from = replay.known_from.filter(|_| replay.marks.vote.is_some())?;
+                let (Some(known_from), Some(_)) = (replay.known_from, &replay.marks.vote) else {
+                    return None;
+                };
                 let segment = numbers[first].saturating_sub(u64::from(at == 0));
                 let mut log = replay.end(abandoned).ok()?;
                 log.abandoned.extend(numbers[..first].iter().map(|it| dir.join(chain::name(*it))));

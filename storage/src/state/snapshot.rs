@@ -187,8 +187,11 @@ impl SnapshotReader {
         };
         for row in range.map_err(|error| redb_error(&self.path, error))? {
             let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;
-            let blob = || self.blobs.get(table.id, key.value(), value.value());
-            let blob = table::has_blobs(table.id).then(blob).transpose()?;
+            let blob = if table::has_blobs(table.id) {
+                Some(self.blobs.get(table.id, key.value(), value.value())?)
+            } else {
+                None
+            };
             let row = blob.as_deref().unwrap_or_else(|| value.value());
             put_row(chunk, table, key.value(), row);
             if table.is_primary() {
@@ -376,7 +379,8 @@ impl SnapshotWriter {
                         let rows = txn.open_table(table.definition());
                         open = Some((table, rows.map_err(|error| redb_error(&self.path, error))?));
                     }
-                    let name = table::has_blobs(id).then(|| blobs::name(id, key, value));
+                    let name =
+                        if table::has_blobs(id) { Some(blobs::name(id, key, value)) } else { None };
                     if let Some((_, rows)) = &mut open {
                         let stored = name.as_deref().unwrap_or(value);
                         rows.insert(key, stored).map_err(|error| redb_error(&self.path, error))?;

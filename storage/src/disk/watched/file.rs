@@ -51,7 +51,7 @@ impl WatchedFile {
         let watched = Self {
             file,
             written: Mutex::default(),
-            hashes: is_database.then(Mutex::default),
+            hashes: if is_database { Some(Mutex::default()) } else { None },
             lost: OnceLock::new(),
             any_lost,
             damage: OnceLock::new(),

@@ -81,7 +81,10 @@ impl WatchedDisk {
             let why = file.why_lost(&self.disk.inode(&path))?;
             Some((path, why.to_owned()))
         });
-        lost.filter(|_| !armed(Bug::LostFileUnnoticed))
+        if armed(Bug::LostFileUnnoticed) {
+            return None;
+        }
+        lost
     }
 
     /// Returns the first database in which a read has found a damaged block. Does no I/O.

@@ -52,6 +52,7 @@ impl<T, K: Copy> PageBuilder<T, K> {
     }
 
     pub(super) fn finish(self) -> Page<T, K> {
-        Page { items: self.items, next: self.last.filter(|_| self.full) }
+        let next = if self.full { self.last } else { None };
+        Page { items: self.items, next }
     }
 }

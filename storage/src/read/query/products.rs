@@ -76,6 +76,9 @@ impl ReadView {
             self.rows().keys::<ProductsByName>(low, high, Direction::Ascending, NAMES_MAX + 1);
         let keys = self.ok(keys)?;
         let cursors = keys.iter().map(|(_, ticket, id)| Cursor { ticket: *ticket, id: *id });
-        (keys.len() <= NAMES_MAX).then(|| cursors.collect())
+        if keys.len() > NAMES_MAX {
+            return None;
+        }
+        Some(cursors.collect())
     }
 }

@@ -142,5 +142,8 @@ fn seal(encryption: &Encryption, attachment: &[u8]) -> Option<String> {
             "this backup lacks the settings of its host, because their files are too large"
         );
     }
-    fits.then_some(text)
+    if !fits {
+        return None;
+    }
+    Some(text)
 }

@@ -204,7 +204,7 @@ fn unpack(packed: &[u8]) -> Option<(BatchHeader, Vec<Entry>)> {
     let mut rest = Bytes::from(zstd::decode_all(packed).ok()?);
     let mut parts = std::iter::from_fn(|| {
         let length = rest.try_get_u32_le().ok()? as usize;
-        (length <= rest.len()).then(|| rest.split_to(length))
+        if length <= rest.len() { Some(rest.split_to(length)) } else { None }
     });
     let head: BatchHeader = serde_json::from_slice(&parts.next()?).ok()?;
     let entries = parts.zip(head.first..).map(|(bytes, index)| Entry { index, bytes }).collect();

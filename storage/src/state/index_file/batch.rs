@@ -199,9 +199,10 @@ impl BatchFile {
             self.at += 8 + bytes.len() as u64;
             let (batch, checksum) = bytes.split_last_chunk().ok_or_else(other)?;
             self.checksum = xxh3_64_with_seed(batch, self.checksum);
-            let is_whole = self.checksum == u64::from_le_bytes(*checksum);
-            let (records, mark) =
-                batch.split_last_chunk().filter(|_| is_whole).ok_or_else(other)?;
+            if self.checksum != u64::from_le_bytes(*checksum) {
+                return Err(other());
+            }
+            let (records, mark) = batch.split_last_chunk().ok_or_else(other)?;
             let chunk_bytes = replay(records, &mut sets).ok_or_else(other)?;
             self.chunk_bytes += chunk_bytes;
             self.change_bytes += batch.len() - chunk_bytes;

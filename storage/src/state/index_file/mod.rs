@@ -75,7 +75,7 @@ impl IndexFile {
         let indexes = file.load(meta).inspect_err(|error| {
             tracing::info!(%error, "rebuilding {INDEX_FILE} from the rows");
         });
-        self.current = indexes.is_ok().then_some(file);
+        self.current = if indexes.is_ok() { Some(file) } else { None };
         indexes.ok()
     }
 
