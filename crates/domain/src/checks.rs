@@ -84,7 +84,10 @@ fn emptied_or_filled_parent(draft: &mut Draft<'_>, id: SaleId) -> Option<(SaleId
     let parent = draft.get::<Sale>(id)?;
     let had_units = variant::all_of(draft.base(), &parent).iter().any(|it| it.available() > 0);
     let available = variant::available(draft, &parent);
-    (had_units != (available > 0)).then_some((id, available))
+    if had_units == (available > 0) {
+        return None;
+    }
+    Some((id, available))
 }
 
 /// Panics unless applying this decision's stock movements to each written pool's old balances gives

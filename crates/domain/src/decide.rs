@@ -131,7 +131,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     // Skip the sweep before closing the shop, or the units of an expired hold would go to the
     // waitlist.
     let closes = matches!(action, Action::EffectsHold(_) | Action::StaleDataReport(_));
-    if !(closes && draft.level() >= Level::SECOND) {
+    if !(closes && draft.has(Feature::ClosedAfterRestore)) {
         sweep::sweep(&mut draft, is_tick);
     }
     let actor = match session::resolve(&mut draft, *actor) {
@@ -213,11 +213,12 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
             (Outcome::Refused(refusal), is_lasting)
         }
     };
-    let receipt = key.filter(|_| is_lasting && !seeded::forgets_receipt());
+    let receipt = if is_lasting && !seeded::forgets_receipt() { key } else { None };
     let receipt = receipt.map(|key| (key, stamp.now.plus(draft.settings().receipt_retention_ms)));
     let is_by_staff = matches!(outcome, Outcome::Done(_))
         && matches!(action.needs(), Needs::Staff(it) | Needs::OwnerOr(it) if permission::may(actor, it));
-    end(draft, Answer::Decided(outcome), receipt, is_by_staff.then_some(actor))
+    let staff = if is_by_staff { Some(actor) } else { None };
+    end(draft, Answer::Decided(outcome), receipt, staff)
 }
 
 /// Gives the units that the command freed to the waitlists, and updates the stock in the outcome.
@@ -310,7 +311,7 @@ pub fn early_refusal(
         refusal.needs_current_rows() || matches!(refusal, Refusal::SaleNotOpen { .. })
     };
     // A blocked user or a closed session must get that refusal instead.
-    (stands && session::resolve(&mut draft, command.actor).is_ok()).then_some(refusal)
+    if stands && session::resolve(&mut draft, command.actor).is_ok() { Some(refusal) } else { None }
 }
 
 /// Returns whether a command adds long-lived rows and can wait, such as a new order, account or
@@ -390,7 +391,10 @@ const RECEIPTS_MAX: usize = 1_000;
 /// Returns the command's idempotency key, if it has one. Always returns `None` for the node's own
 /// commands, which are idempotent without a key.
 fn receipt_key(command: &Command) -> Option<ReceiptKey> {
-    command.receipt.filter(|_| command.actor != Actor::Node)
+    if command.actor == Actor::Node {
+        return None;
+    }
+    command.receipt
 }
 
 /// Ends the decision with a refusal, without storing a receipt for retries.

@@ -311,7 +311,7 @@ impl<'a> Draft<'a> {
     /// Returns the decision's journal row, without a receipt, and its changes.
     pub(crate) fn finish(mut self) -> (Journal, Vec<Change>) {
         let is_mixed = !self.node_events.is_empty() && self.attributed_to != Actor::Node;
-        if !is_mixed || self.level() < Level::SECOND {
+        if !is_mixed || !self.level().has(Feature::NodeEvents) {
             self.node_events.clear();
         }
         let journal = Journal {

@@ -108,12 +108,11 @@ impl Slots {
             let slot = self.rows.get_mut(at).filter(|slot| slot.written)?;
             let before = slot.before.take();
             let after = slot.now.take();
-            (before.is_some() || after.is_some()).then_some(Change {
-                table,
-                key: slot.key,
-                before,
-                after,
-            })
+            if before.is_some() || after.is_some() {
+                Some(Change { table, key: slot.key, before, after })
+            } else {
+                None
+            }
         }));
     }
 }

@@ -57,7 +57,10 @@ pub(crate) fn keep(
     hash: Option<Digest>,
     change: i32,
 ) {
-    let Some(hash) = hash.filter(|_| keeps_uses(draft, sale)) else { return };
+    let Some(hash) = hash else { return };
+    if !keeps_uses(draft, sale) {
+        return;
+    }
     let holders = holders(hash, customer);
     if change > 0 || kept(draft, sale, holders[1]) > 0 {
         for holder in holders {
@@ -72,7 +75,11 @@ fn keeps_uses(draft: &Draft<'_>, sale: &Sale) -> bool {
 }
 
 fn kept(draft: &mut Draft<'_>, sale: &Sale, holder: Digest) -> u32 {
-    let row = keeps_uses(draft, sale).then(|| draft.get::<KeptUse>((sale.whole(), holder)));
+    let row = if keeps_uses(draft, sale) {
+        Some(draft.get::<KeptUse>((sale.whole(), holder)))
+    } else {
+        None
+    };
     row.flatten().map_or(0, |row| row.uses)
 }
 

@@ -118,7 +118,9 @@ fn remove(
     let oldest_left = own(draft, customer).into_iter().find(|id| *id != command.id);
     draft.delete::<Address>((customer, command.id));
     waitlist::keep_copy(draft, &address);
-    if let Some(heir) = oldest_left.filter(|_| address.is_default) {
+    if let Some(heir) = oldest_left
+        && address.is_default
+    {
         mark(draft, (customer, heir), true);
     }
     Ok(Done::AddressRemoved)

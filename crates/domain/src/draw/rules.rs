@@ -72,7 +72,8 @@ impl DrawThrow {
         match plan.randomness {
             Randomness::Beacon(_) => Ok(hash),
             Randomness::Local { commitment } => {
-                let secret = self.proof.as_slice().try_into().ok().filter(|_| hash == commitment);
+                let secret =
+                    if hash == commitment { self.proof.as_slice().try_into().ok() } else { None };
                 secret.ok_or_else(|| field::invalid("/proof", "invalid"))
             }
         }

@@ -60,7 +60,7 @@ impl MailBlocker {
         if ACCOUNT_CODES.contains(&code) {
             Some(Self::Account)
         } else {
-            SERVER_CODES.contains(&code).then_some(Self::Server)
+            if SERVER_CODES.contains(&code) { Some(Self::Server) } else { None }
         }
     }
 }

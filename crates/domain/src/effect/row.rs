@@ -324,11 +324,16 @@ impl Row for Effect {
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<EffectsByTicket>((self.row.created.revision, self.id));
-        if let Some(priority) = self.priority().filter(|_| !self.failed && !self.is_behind()) {
+        if let Some(priority) = self.priority()
+            && !self.failed
+            && !self.is_behind()
+        {
             let is_held = self.hold().is_some();
             rows.add::<MailByPriority>((priority.number(), is_held, self.next_at, self.id));
         }
-        if let Some(order) = self.order().filter(|_| !self.failed) {
+        if let Some(order) = self.order()
+            && !self.failed
+        {
             rows.add::<MailsByOrder>((order, self.row.created.revision, self.id));
         }
         if let Some(user) = self.recipient() {

@@ -72,7 +72,7 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
     let status = order.status;
     let is_notifiable = match status {
         Status::Shipping | Status::Delivered => {
-            order.needs_shipping() || draft.level() < Level::SECOND
+            order.needs_shipping() || !draft.has(Feature::OrderNotices)
         }
         Status::Paid
         | Status::PaymentFailed
@@ -93,7 +93,7 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
 /// Queues a mail to the customer about a change of their order other than a new status. Does
 /// nothing at feature level 1.
 pub(crate) fn notify_of_change(draft: &mut Draft<'_>, order: &Order, change: OrderNotice) {
-    if draft.level() >= Level::SECOND {
+    if draft.has(Feature::OrderNotices) {
         notify_about(draft, order, Notice::OrderChanged { order: order.id, change });
     }
 }
@@ -247,12 +247,12 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
     };
     field::text("/code", code, CODE_CHARS_MAX)?;
     let Some(effect) = effect else { return Ok(Done::Accepted) };
-    let is_second_level = draft.level() >= Level::SECOND;
+    let has_notices = draft.has(Feature::OrderNotices);
     // Time spent in the queue, or while all mail is blocked, does not count towards a notice's
     // retry limit.
     let has_waited = effect.attempts == 0 || effect.hold().or(MailBlocker::of(code)).is_some();
     let give_up_at = match &effect.work {
-        Work::Mail(mail) if is_second_level && has_waited => give_up_at(mail, now),
+        Work::Mail(mail) if has_notices && has_waited => give_up_at(mail, now),
         Work::Mail(_) | Work::Payment(_) => effect.give_up_at,
     };
     let next_at = next_at.filter(|at| *at < give_up_at);
@@ -260,9 +260,7 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
         // Payment calls are retried forever.
         (Work::Payment(_), None) => (effect.work.clone(), now.plus(WAIT_MAX_MS), false),
         // Staff may send it again until its code expires.
-        (Work::Mail(Mail::Letter { expires_at, .. }), None)
-            if is_second_level && now < *expires_at =>
-        {
+        (Work::Mail(Mail::Letter { expires_at, .. }), None) if has_notices && now < *expires_at => {
             (effect.work.clone(), *expires_at, true)
         }
         // It will not be sent, so its content is dropped.

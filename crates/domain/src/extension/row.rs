@@ -37,7 +37,10 @@ impl Extension {
     /// Returns the order's new payment deadline; `None` if the extension does not apply, or was
     /// already applied.
     pub(crate) fn end_of(&self, order: &Order) -> Option<Millis> {
-        let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
+        let pay_by = order.pay_by?;
+        if order.status != Status::PaymentPending {
+            return None;
+        }
         let known = order.extended.unwrap_or_default().max(order.ticket.revision);
         let is_of = |sale| order.lines.iter().any(|line| line.is_from(PoolId::Sale(sale)));
         let gets_it = known < self.stamp.revision && self.since < pay_by;

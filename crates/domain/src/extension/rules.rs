@@ -8,6 +8,7 @@ use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::value::{Millis, Revision};
 use crate::kernel::version::Level;
@@ -61,7 +62,7 @@ impl Rule for OutageEnd {
 
 /// Returns how far into the future staff may move a payment deadline.
 fn longest_ms(draft: &Draft<'_>) -> i64 {
-    if draft.level() < Level::SECOND { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
+    if !draft.has(Feature::OrderDetails) { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
 }
 
 fn pointer(more: ExtensionLength) -> &'static str {
@@ -77,9 +78,12 @@ fn extend_order(
     more: ExtensionLength,
 ) -> Result<Done, Refusal> {
     let mut order = load(draft, id)?;
-    let Some(pay_by) = order.pay_by.filter(|_| order.status == Status::PaymentPending) else {
+    let Some(pay_by) = order.pay_by else {
         return Err(Refusal::WrongStatus { status: order.status });
     };
+    if order.status != Status::PaymentPending {
+        return Err(Refusal::WrongStatus { status: order.status });
+    }
     let end = match more {
         ExtensionLength::Until(end) => end,
         ExtensionLength::Add(ms) => pay_by.plus(ms),

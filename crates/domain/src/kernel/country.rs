@@ -12,7 +12,10 @@ impl CountryCode {
     /// Reads two capital letters; `None` for anything else.
     pub fn new(code: &str) -> Option<Self> {
         let letters: [u8; 2] = code.as_bytes().try_into().ok()?;
-        letters.iter().all(u8::is_ascii_uppercase).then_some(Self(letters))
+        if !letters.iter().all(u8::is_ascii_uppercase) {
+            return None;
+        }
+        Some(Self(letters))
     }
 
     /// Returns the two-letter country code.

@@ -1,8 +1,7 @@
 //! What each feature level enables.
 //!
 //! Code checks for a feature by name: `draft.has(...)` in a rule, and `#[since(...)]` on an
-//! optional field or an operation. Below the feature's level, the previous level's rules apply. The
-//! rules of level 2 compare with [`Level::SECOND`] instead.
+//! optional field or an operation. Below the feature's level, the previous level's rules apply.
 
 use super::version::Level;
 
@@ -46,6 +45,22 @@ features! {
     MailResends,
     /// The test clock can be reset.
     TestClockReset,
+    /// An order has a number, and records when it was paid and which units were refunded. Its timers can
+    /// be turned off, and staff can hand it over, correct its shipment, and extend it by up to 14 days.
+    OrderDetails,
+    /// Staff refund part of an order, within the refund limit. An erasure waits while money is owed.
+    PartialRefunds,
+    /// A payment follows what its provider reports: each refund has a record of its own, and a slow
+    /// provider extends the order instead of failing the payment.
+    ProviderReports,
+    /// Buyers are mailed about changes to an order, and waiting in the queue costs a mail no retries.
+    OrderNotices,
+    /// Events that timers and waitlists cause during a user's command are attributed to the node.
+    NodeEvents,
+    /// A restored shop is closed as a whole, and the command that closes it runs no timers.
+    ClosedAfterRestore,
+    /// Backups and the log archive are encrypted whole.
+    EncryptedBackups,
     ;
     THIRD:
     /// A sale follows its product's price until it opens. Staff can correct the price of a paused sale

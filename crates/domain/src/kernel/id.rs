@@ -70,7 +70,11 @@ pub fn derived(stamp: Stamp, counter: u16) -> u128 {
 pub(crate) fn derived_from(id: u128) -> Option<(Revision, u16)> {
     let revision = u64::try_from(id & ((1 << 62) - 1)).ok()?;
     let counter = u16::try_from((id >> 64) & 0x0fff).ok()?;
-    ((id >> 76) & 0xf == 7 && (id >> 62) & 3 == 2).then_some((Revision::new(revision), counter))
+    if (id >> 76) & 0xf == 7 && (id >> 62) & 3 == 2 {
+        Some((Revision::new(revision), counter))
+    } else {
+        None
+    }
 }
 
 macro_rules! ids {

@@ -55,7 +55,10 @@ impl Key {
     pub fn decode<K: KeyPart>(&self) -> Option<K> {
         let mut rest = self.as_slice();
         let key = K::take(&mut rest)?;
-        rest.is_empty().then_some(key)
+        if !rest.is_empty() {
+            return None;
+        }
+        Some(key)
     }
 
     /// Returns the first key after all keys with this prefix; `None` if there is none.

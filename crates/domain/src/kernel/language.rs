@@ -66,7 +66,7 @@ impl LanguageTag {
         let mut padded = [0; TAG_BYTES_MAX];
         padded.get_mut(..tag.len())?.copy_from_slice(tag.as_bytes());
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
-        (!tag.is_empty() && tag.bytes().all(is_allowed)).then_some(Self(padded))
+        if !tag.is_empty() && tag.bytes().all(is_allowed) { Some(Self(padded)) } else { None }
     }
 
     fn as_str(&self) -> &str {

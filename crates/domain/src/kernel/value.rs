@@ -121,7 +121,10 @@ impl Currency {
     /// Reads three capital letters; `None` for anything else.
     pub fn new(code: &str) -> Option<Self> {
         let letters: [u8; 3] = code.as_bytes().try_into().ok()?;
-        letters.iter().all(u8::is_ascii_uppercase).then_some(Self(letters))
+        if !letters.iter().all(u8::is_ascii_uppercase) {
+            return None;
+        }
+        Some(Self(letters))
     }
 
     /// Returns the three-letter currency code.
@@ -219,7 +222,10 @@ pub const SEALED_BYTES_MAX: usize = 2048;
 #[expect(clippy::disallowed_methods, reason = "asked before proposing, never by a rule")]
 pub fn clean_text(text: &str, chars_max: usize, multiline: bool) -> Option<String> {
     let clean: String = text.trim().nfc().collect();
-    is_text(&clean, chars_max, multiline).then_some(clean)
+    if !is_text(&clean, chars_max, multiline) {
+        return None;
+    }
+    Some(clean)
 }
 
 /// Returns whether a text has 1 to `chars_max` Unicode scalar values, at least one of them visible,
@@ -302,7 +308,10 @@ impl Sealed {
     pub fn master_version(&self) -> Option<u32> {
         let (kind, rest) = self.0.split_first_chunk()?;
         let (version, _) = rest.split_first_chunk()?;
-        (*kind == [1, 1]).then(|| u32::from_be_bytes(*version))
+        if *kind != [1, 1] {
+            return None;
+        }
+        Some(u32::from_be_bytes(*version))
     }
 }
 

@@ -99,6 +99,9 @@ pub trait Versioned: Serialize + DeserializeOwned {
     /// Decodes a value of any version up to [`Versioned::VERSION`]; `None` for a later one.
     fn decode<D: Decoder>(version: u8, decoder: D) -> Option<Result<Self, D::Error>> {
         const { assert!(Self::VERSION == 1, "a type with a second version decodes each of them") };
-        (version == 1).then(|| decoder.value())
+        if version != 1 {
+            return None;
+        }
+        Some(decoder.value())
     }
 }

@@ -231,7 +231,7 @@ fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<P
             if !is_for_orders(content) {
                 let is_news =
                     is_for_unpaid(content) || sale.closed == (*content == Content::Closed);
-                return is_news.then_some(PoolId::Sale(sale.whole()));
+                return if is_news { Some(PoolId::Sale(sale.whole())) } else { None };
             }
             let own_day = |it: &Sale| it.extra.ships_from;
             if draft.base().get::<Sale>(id).is_some_and(|it| own_day(&it) != own_day(&sale)) {

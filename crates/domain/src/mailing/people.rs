@@ -26,7 +26,7 @@ pub fn pools_of(view: &dyn RowSource, target: PoolId) -> Option<Vec<PoolId>> {
         }
         PoolId::Product(id) => view.get::<Product>(id)?,
     };
-    let own = (!product.is_parent()).then_some(product.id);
+    let own = if !product.is_parent() { Some(product.id) } else { None };
     let pools = product.extra.variants.iter().copied().chain(own).flat_map(|id| {
         let first = (id, false, REVISIONS.0, SaleId::new(0));
         let last = (id, true, REVISIONS.1, SaleId::new(u128::MAX));
@@ -184,7 +184,10 @@ pub fn terms_changed_at(view: &dyn RowSource, entry: &WaitlistEntry) -> Option<M
 pub fn fee(view: &dyn RowSource, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
     let (product, sale) = offer(view, entry.pool)?;
     let price = sale.map_or(product.price, |sale| sale.price);
-    let country = entry.country.filter(|_| !product.no_shipping)?;
+    let country = entry.country?;
+    if product.no_shipping {
+        return None;
+    }
     let subtotal = Money { amount: price.amount.saturating_mul(entry.quantity.into()), ..price };
     let fee = ShippingFee::of(profile, Some(country), subtotal).ok()?;
     Some(Money { amount: fee.amount, ..price })

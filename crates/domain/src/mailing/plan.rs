@@ -89,7 +89,7 @@ pub(super) fn notice(
         earlier.drain(..earlier.len().saturating_sub(NOTICES_MAX));
     }
     // Whoever booked before the oldest of these has had all their notices.
-    let from = earlier.first().copied().filter(|_| earlier.len() == NOTICES_MAX);
+    let from = if earlier.len() == NOTICES_MAX { earlier.first().copied() } else { None };
     let mailing =
         Mailing::new(target, Content::Plan { details, earlier }, vec![target], draft.stamp());
     Mailing { next: from.map_or(Mailing::START, |revision| (revision, 0)), ..mailing }

@@ -358,7 +358,11 @@ fn transfers(order: &Order) -> Vec<Action> {
         accept_difference: false,
         late: true,
     };
-    let late = (order.status != Status::PaymentPending).then_some(Action::TransferRecord(late));
+    let late = if order.status != Status::PaymentPending {
+        Some(Action::TransferRecord(late))
+    } else {
+        None
+    };
     [Action::TransferAdd(add)].into_iter().chain(late).collect()
 }
 
@@ -380,8 +384,11 @@ fn reversals(order: &Order, stamp: Stamp) -> Vec<Action> {
 
 /// Returns an exchange of one unit of each line for each variant of its product.
 fn exchanges(view: &dyn RowSource, order: &Order) -> Vec<Action> {
+    if !order.is_unshipped() {
+        return Vec::new();
+    }
     let mut all = Vec::new();
-    for line in order.lines.iter().filter(|_| order.is_unshipped()) {
+    for line in &order.lines {
         let parent = line.extra.parent_product.and_then(|id| view.get::<Product>(id));
         for variant in parent.iter().flat_map(|it| &it.extra.variants) {
             let from = line.pool;

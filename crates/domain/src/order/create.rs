@@ -150,7 +150,7 @@ pub(super) fn prepare(
         return Err(Refusal::IdInUse);
     }
     person::keep_claim(draft, Buyer { id: customer, claim: command.pass.claim });
-    let has_terms = draft.level() >= Level::SECOND;
+    let has_terms = draft.has(Feature::ShopProfile);
     let lines = wanted.iter().map(|line| Line {
         pool: line.pool,
         product: line.product.id,
@@ -169,7 +169,8 @@ pub(super) fn prepare(
     for line in &mut lines {
         line.follow_shipping_tax(rate);
     }
-    let parcel = address.as_ref().filter(|_| lines.iter().any(|line| !line.extra.no_shipping));
+    let parcel =
+        if lines.iter().any(|line| !line.extra.no_shipping) { address.as_ref() } else { None };
     let tax_country = tax_country(draft, parcel);
     let address = address.map(|address| address.sealed);
     let source = Source::Direct;
@@ -311,7 +312,8 @@ fn check(
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
     let buyer = Buyer { id: customer, claim: command.pass.claim };
     let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
-    check_customer(draft, buyer, (!is_exempt).then_some(settings.max_pending_orders), &sales)?;
+    let pending_max = if is_exempt { None } else { Some(settings.max_pending_orders) };
+    check_customer(draft, buyer, pending_max, &sales)?;
     if source == Source::Waitlist {
         // The code was checked when the entry joined the waitlist.
         terms.access_code = command.pass.access_code;
@@ -347,7 +349,7 @@ fn check(
             let exact = sale.is_none_or(|sale| sale.disclosure == Disclosure::Exact);
             return Err(Refusal::SoldOut {
                 pool: line.pool,
-                available: exact.then_some(available),
+                available: if exact { Some(available) } else { None },
                 waitlist: sale.map_or(line.product.waitlist, |sale| sale.waitlist),
             });
         }
@@ -392,7 +394,9 @@ pub(super) fn price_with_shipping(
     address: Option<&Destination>,
 ) -> Result<Terms, Refusal> {
     let mut terms = price(wanted, draft.settings().pay_within_ms)?;
-    if let Some(address) = address.filter(|_| wanted.iter().any(|it| !it.product.no_shipping)) {
+    if let Some(address) = address
+        && wanted.iter().any(|it| !it.product.no_shipping)
+    {
         terms.shipping =
             address.fee(draft, Money { amount: terms.total, currency: terms.currency })?;
         terms.total = terms.shipping.added_to(terms.total)?;

@@ -85,6 +85,9 @@ impl Order {
 
     /// Returns when the order's current stage began, if its delivery is at `step`.
     fn since(&self, step: Delivery) -> Option<Millis> {
-        (self.delivery() == step).then(|| self.stage().entered_at)
+        if self.delivery() != step {
+            return None;
+        }
+        Some(self.stage().entered_at)
     }
 }

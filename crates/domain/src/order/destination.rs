@@ -68,7 +68,10 @@ pub(super) fn tax_country(
     let shop = draft.get::<Shop>(());
     let own =
         shop.filter(|it| there.is_none_or(|there| it.profile.shipping_tax_of(there).is_none()));
-    own.and_then(|it| it.profile.country).or(there).filter(|_| draft.has(Feature::Records))
+    if !draft.has(Feature::Records) {
+        return None;
+    }
+    own.and_then(|it| it.profile.country).or(there)
 }
 
 /// Refuses a sent address that is too large to store.

@@ -49,7 +49,7 @@ impl Rule for OrderShip {
         if order.status == Status::Paid && order.has_open_withdrawal() {
             return Err(Refusal::WithdrawalOpen);
         }
-        if order.status != Status::Paid && draft.level() >= Level::SECOND {
+        if order.status != Status::Paid && draft.has(Feature::OrderDetails) {
             return correct_shipment(draft, order, self);
         }
         if !(order.lacks_tracking_no() && self.tracking_no.is_some()) {
@@ -104,7 +104,7 @@ fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, 
         return Ok(done(late_delivery::report(draft, order, at)));
     }
     let is_handover =
-        order.status == Status::Paid && !order.needs_shipping() && draft.level() >= Level::SECOND;
+        order.status == Status::Paid && !order.needs_shipping() && draft.has(Feature::OrderDetails);
     if !is_handover {
         require_status(&order, Status::Shipping)?;
     } else if let Some(review) = order.payment.extra.review {
@@ -112,7 +112,7 @@ fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, 
     } else if order.has_open_withdrawal() {
         return Err(Refusal::WithdrawalOpen);
     }
-    order.extra.delivered_at = draft.has(Feature::OrderTimes).then_some(at);
+    order.extra.delivered_at = if draft.has(Feature::OrderTimes) { Some(at) } else { None };
     Ok(done(transition(draft, order, Status::Delivered)))
 }
 
@@ -168,7 +168,8 @@ fn correct_shipment(
         if order.extra.is_assumed {
             // This is the first actual report of the shipment, so the delivery timer starts here.
             order.extra.is_assumed = false;
-            order.extra.shipped_at = draft.has(Feature::OrderTimes).then(|| draft.now());
+            order.extra.shipped_at =
+                if draft.has(Feature::OrderTimes) { Some(draft.now()) } else { None };
             order.due_at = stay_ms(draft, &order).map(|span_ms| draft.now().plus(span_ms));
         }
         if order.needs_shipping() {

@@ -38,18 +38,18 @@ const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
 /// have marked it as shipped.
 pub(super) fn stay_ms(draft: &mut Draft<'_>, order: &Order) -> Option<i64> {
     if order.is_paid_elsewhere() {
-        return (order.status == Status::Paid).then_some(ELSEWHERE_MS);
+        return if order.status == Status::Paid { Some(ELSEWHERE_MS) } else { None };
     }
     let is_parcel_step = order.status == Status::Paid
         || (order.status == Status::Shipping && !draft.has(Feature::TimersWithoutParcel));
     // Orders of level 1 have no `no_shipping` flag, and keep their timers.
     let has_no_parcel = order.lines_left().all(|line| line.extra.no_shipping);
-    let promised = order.extra.return_window_ms.filter(|_| order.status == Status::Delivered);
-    draft
-        .settings()
-        .stay_ms(order.status)
-        .max(promised)
-        .filter(|_| !(is_parcel_step && has_no_parcel))
+    let promised =
+        if order.status == Status::Delivered { order.extra.return_window_ms } else { None };
+    if is_parcel_step && has_no_parcel {
+        return None;
+    }
+    draft.settings().stay_ms(order.status).max(promised)
 }
 
 pub(crate) fn expire(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
@@ -141,7 +141,7 @@ pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], r
         places::release(draft, order, line, reason);
         change_usage(draft, order, line, quantity);
     }
-    if order.status.is_sold() && draft.level() >= Level::SECOND {
+    if order.status.is_sold() && draft.has(Feature::OrderDetails) {
         for (line, quantity) in order.lines.iter_mut().zip(units) {
             line.extra.refunded_quantity = line.extra.refunded_quantity.saturating_add(*quantity);
             line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.saturating_sub(*quantity);
@@ -184,7 +184,8 @@ pub(super) fn enter(
     is_assumed: bool,
 ) -> Arc<Order> {
     if draft.has(Feature::OrderTimes) {
-        let reported = |status| (to == status && !is_assumed).then(|| draft.now());
+        // A timer only assumes a shipment or a delivery, so it records no time.
+        let reported = |status| if to == status && !is_assumed { Some(draft.now()) } else { None };
         order.extra.shipped_at = order.shipped_at().or_else(|| reported(Status::Shipping));
         order.extra.delivered_at = order.delivered_at().or_else(|| reported(Status::Delivered));
     }
@@ -193,7 +194,7 @@ pub(super) fn enter(
         let is_accepted = to == Status::Canceled;
         request.verdict.get_or_insert(Verdict { at: draft.now(), is_accepted, reason: None });
     }
-    if draft.level() >= Level::SECOND {
+    if draft.has(Feature::OrderDetails) {
         order.extra.paid_at = order.paid_at();
         order.extra.is_assumed = is_assumed;
         order.extra.before_return.take_if(|_| to != Status::ReturnRequested);
@@ -209,7 +210,9 @@ pub(super) fn enter(
     if to != Status::ReturnRequested {
         order.forget_return_request();
     }
-    if let Some(external) = order.payment.extra.external.as_mut().filter(|_| to.is_terminal()) {
+    if to.is_terminal()
+        && let Some(external) = order.payment.extra.external.as_mut()
+    {
         (external.ending, external.is_asked, external.is_final) = (None, false, true);
         external.close();
     }
@@ -220,7 +223,7 @@ pub(super) fn enter(
         mismatch::after_end(&mut order);
     }
     // A delivery may have been reported for an earlier time, from which its periods count.
-    let arrived_at = order.extra.delivered_at.filter(|_| to == Status::Delivered);
+    let arrived_at = if to == Status::Delivered { order.extra.delivered_at } else { None };
     order.entered_at = arrived_at.unwrap_or(draft.now());
     let start = seeded::timer_start(order.entered_at, &order);
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));

@@ -76,7 +76,8 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     let hold_ms =
         if let Start::ShortHold(ms) = start { ms.min(pay_within_ms) } else { pay_within_ms };
     let pay_by = draft.now().plus(hold_ms);
-    let full_pay_by = (hold_ms < pay_within_ms).then(|| draft.now().plus(pay_within_ms));
+    let full_pay_by =
+        if hold_ms < pay_within_ms { Some(draft.now().plus(pay_within_ms)) } else { None };
     for line in &lines {
         hold(draft, id, customer, line);
         if is_reentry && draft.has(Feature::ReenteredPlaces) {
@@ -92,9 +93,12 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     let shown = lines.iter().map(|line| EventLine::of(line, line.quantity)).collect();
     draft.publish(Event::OrderCreated { order: id, lines: shown, total, currency, pay_by, source });
     let placed = draft.written::<Order>().filter(|(before, _)| before.is_none()).count();
-    let position = u16::try_from(placed).ok().filter(|_| draft.level() >= Level::SECOND);
-    let return_window_ms =
-        draft.has(Feature::KeptReturnWindow).then(|| draft.settings().return_window_ms);
+    let position = if draft.has(Feature::OrderDetails) { u16::try_from(placed).ok() } else { None };
+    let return_window_ms = if draft.has(Feature::KeptReturnWindow) {
+        Some(draft.settings().return_window_ms)
+    } else {
+        None
+    };
     let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
     let shop = draft.get::<Shop>(());
     let mut payment = Payment::default();

@@ -23,7 +23,7 @@ impl ShippingFee {
         let rule = profile.shipping_rule(country).ok_or(Refusal::CountryNotServed { country })?;
         let amount = rule.fee_for(subtotal).ok_or(Refusal::CurrencyMixed)?;
         let rate = profile.shipping_tax_of(country).or(profile.tax_basis_points);
-        let tax_basis_points = rate.filter(|_| amount > 0).unwrap_or(0);
+        let tax_basis_points = if amount > 0 { rate.unwrap_or(0) } else { 0 };
         Ok(Self { amount, tax_basis_points })
     }
 

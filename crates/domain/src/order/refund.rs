@@ -63,7 +63,12 @@ pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
     let of_product = || {
         let lines = order.lines.iter().enumerate();
         let mut lines = lines.filter(|(_, line)| PoolId::Product(line.product) == target);
-        lines.next().filter(|_| lines.next().is_none()).map(|(position, _)| position)
+        let (position, _) = lines.next()?;
+        // A product stands for a line only if no other line has it.
+        if lines.next().is_some() {
+            return None;
+        }
+        Some(position)
     };
     order.lines.iter().position(|line| line.pool == target).or_else(of_product)
 }
@@ -145,7 +150,8 @@ impl PartialRefund {
             let what = OrderEvent::UnitsRefunded(lines);
             draft.publish(Event::OrderChanged { order: order.id, status: order.status, what });
         }
-        if let Some(id) = order.payment.extra.refunds.last().map(|it| it.id).filter(|_| amount > 0)
+        if let Some(id) = order.payment.extra.refunds.last().map(|it| it.id)
+            && amount > 0
         {
             if units.iter().any(|it| *it > 0) && draft.has(Feature::ExactTax) {
                 order.payment.extra.refunded_units.push((id, gross));
@@ -165,15 +171,20 @@ pub(crate) fn require_within_limit(
 ) -> Result<(), Refusal> {
     let waived = order.payment.waived();
     let sum = order.payment.refunded_or_pending(0).saturating_add(waived).saturating_add(amount);
-    let counts = amount > 0 && draft.level() >= Level::SECOND;
-    let exceeded = limit_of(draft, actor).filter(|limit| counts && sum > *limit);
-    exceeded.map_or(Ok(()), |limit| Err(Refusal::RefundLimit { limit }))
+    let counts = amount > 0 && draft.has(Feature::PartialRefunds);
+    if counts
+        && let Some(limit) = limit_of(draft, actor)
+        && sum > limit
+    {
+        return Err(Refusal::RefundLimit { limit });
+    }
+    Ok(())
 }
 
 /// Returns the most that this actor may refund for one order, or `None` if there is no limit.
 pub(super) fn limit_of(draft: &mut Draft<'_>, actor: Actor) -> Option<i64> {
-    draft
-        .settings()
-        .refund_limit
-        .filter(|_| !matches!(actor, Actor::User { role: Role::Admin, .. }))
+    if matches!(actor, Actor::User { role: Role::Admin, .. }) {
+        return None;
+    }
+    draft.settings().refund_limit
 }

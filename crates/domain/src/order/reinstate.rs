@@ -94,7 +94,11 @@ impl Rule for OrderReinstate {
 fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
     let mut ended = ended.clone();
     let earlier = reversal::carry_over(&mut ended)?;
-    (earlier.amount >= ended.total && !ended.lacks_address()).then_some((ended, earlier))
+    if earlier.amount >= ended.total && !ended.lacks_address() {
+        Some((ended, earlier))
+    } else {
+        None
+    }
 }
 
 /// Places an ended order again under `id`, marks the old one as reinstated, and returns the new

@@ -72,7 +72,7 @@ fn request(
 ) -> Result<Done, Refusal> {
     let mut order = load_own(draft, user(actor)?, id)?;
     let Order { status, due_at, .. } = order;
-    let is_level_1 = draft.level() < Level::SECOND;
+    let is_level_1 = !draft.has(Feature::OrderCorrections);
     let is_returnable =
         if is_level_1 { status == Status::Delivered } else { order.is_returnable() };
     let is_late = status == Status::Delivered && due_at.is_some_and(|end| end <= draft.now());
@@ -93,7 +93,7 @@ fn request(
 /// Moves the order to `ReturnRequested` and notifies the buyer. From feature level 2, saves the
 /// previous status, in case the return is rejected or withdrawn.
 fn open(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
-    if draft.level() >= Level::SECOND {
+    if draft.has(Feature::OrderCorrections) {
         let Order { status, entered_at, due_at, .. } = order;
         let is_assumed = order.extra.is_assumed;
         order.extra.before_return = Some(BeforeReturn { status, entered_at, due_at, is_assumed });
@@ -252,11 +252,12 @@ pub(super) fn accept(
 /// Returns the units of each line in a partial return, and their refund; `None` if everything is
 /// returned.
 fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
-    order.lines.iter().any(|line| line.returning_units() < line.units_left()).then(|| {
-        let units: Vec<u32> = order.lines.iter().map(Line::returning_units).collect();
-        let amount = price_of(order, &units).min(refundable(order));
-        (units, amount)
-    })
+    if order.lines.iter().all(|line| line.returning_units() >= line.units_left()) {
+        return None;
+    }
+    let units: Vec<u32> = order.lines.iter().map(Line::returning_units).collect();
+    let amount = price_of(order, &units).min(refundable(order));
+    Some((units, amount))
 }
 
 /// Restores the status and the deadline that the order had before its return was requested.

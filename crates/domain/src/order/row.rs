@@ -613,7 +613,10 @@ impl Order {
             let now = self.extra.committed_at.or_else(|| self.paid_at())?.max(self.ticket.now);
             Some(Stamp { now, ..self.ticket })
         };
-        self.extra.bound.or_else(at_level_5).filter(|_| !self.is_uncommitted())
+        if self.is_uncommitted() {
+            return None;
+        }
+        self.extra.bound.or_else(at_level_5)
     }
 
     /// Returns whether the order is unpaid and binding, and its buyer was asked for a bank transfer or
@@ -634,7 +637,8 @@ impl Order {
 
     /// Returns the tax country in which the order's money is booked now.
     pub(crate) fn booked_country(&self) -> Option<CountryCode> {
-        let kept = self.extra.deposit_country.filter(|_| self.status == Status::PaymentPending);
+        let kept =
+            if self.status == Status::PaymentPending { self.extra.deposit_country } else { None };
         kept.unwrap_or(self.extra.tax_country)
     }
 
@@ -666,7 +670,10 @@ impl Order {
     /// Returns when the order was paid. Returns `None` if it never was, or if it left the status
     /// `Paid` at feature level 1, which did not record the time.
     pub fn paid_at(&self) -> Option<Millis> {
-        self.extra.paid_at.or((self.status == Status::Paid).then_some(self.entered_at))
+        if self.extra.paid_at.is_none() && self.status == Status::Paid {
+            return Some(self.entered_at);
+        }
+        self.extra.paid_at
     }
 
     /// Returns whether the order is in the status `Shipping` and has no tracking number.
@@ -800,7 +807,9 @@ impl Row for Order {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));
             }
         }
-        if let Some(pay_by) = self.pay_by.filter(|_| self.awaits_transfer()) {
+        if let Some(pay_by) = self.pay_by
+            && self.awaits_transfer()
+        {
             rows.add::<AwaitedTransfers>((pay_by, id));
         }
         for concern in self.concerns() {

@@ -27,7 +27,9 @@ pub(crate) enum Start {
 pub(crate) fn end(draft: &mut Draft<'_>, order: &mut Order) {
     let full = order.extra.full_pay_by.take();
     let is_longer = order.status == Status::PaymentPending && order.pay_by < full;
-    if let Some(pay_by) = full.filter(|_| is_longer) {
+    if let Some(pay_by) = full
+        && is_longer
+    {
         *order = lazy::until(order, pay_by, order.extended);
         draft.publish(Event::OrderExtended { order: order.id, pay_by });
     }

@@ -58,7 +58,7 @@ impl Rule for OrderRefund {
         if is_retry && !refunds::to_retry(&order).is_empty() {
             return review::retry(draft, order, self.reason.as_ref());
         }
-        if draft.level() < Level::SECOND {
+        if !draft.has(Feature::PartialRefunds) {
             return level1::refund(draft, actor, order, self);
         }
         refund(draft, actor, order, self).map(done)

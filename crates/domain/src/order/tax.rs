@@ -54,7 +54,7 @@ impl Line {
     pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
         let extra = &mut self.extra;
         let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
-        let rate = rate.filter(|_| !extra.no_shipping);
+        let rate = if !extra.no_shipping { rate } else { None };
         (extra.tax_basis_points, extra.own_tax_basis_points) =
             (rate.unwrap_or(own), rate.map(|_| own));
     }
@@ -160,8 +160,11 @@ impl Order {
     fn fee(&self) -> ByRate {
         let fee = self.extra.shipping;
         let shipped = |line: &Line| if line.extra.no_shipping { 0 } else { line.quantity };
-        let goods =
-            self.extra.is_fee_split.then(|| self.gross_of(self.lines.iter().map(shipped), false));
+        let goods = if self.extra.is_fee_split {
+            Some(self.gross_of(self.lines.iter().map(shipped), false))
+        } else {
+            None
+        };
         let goods = goods.filter(|goods| sum(goods) > 0);
         goods.map_or_else(
             || [(fee.tax_basis_points, fee.amount)].into(),

@@ -31,7 +31,7 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
     }
     match order.status {
         Status::Paid | Status::Shipping | Status::ReturnRequested
-            if draft.level() >= Level::SECOND && stay_ms(draft, &order).is_none() =>
+            if draft.has(Feature::OrderDetails) && stay_ms(draft, &order).is_none() =>
         {
             // The timer was switched off while the order waited for it.
             draft.put(Order { due_at: None, ..order });
@@ -86,15 +86,15 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
 /// the order may ship now.
 fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis> {
     let now = draft.now();
-    let review = order.waits_for_staff().then(|| now.plus(REVIEW_WAIT_MS));
+    let review = if order.waits_for_staff() { Some(now.plus(REVIEW_WAIT_MS)) } else { None };
     let has_lines_apart = draft.has(Feature::LinesApart);
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
     let keeps_own = draft.has(Feature::NextDrop);
     let days = parcel.filter_map(|line| {
         // A line that was exchanged into general stock has left the sale that gave it its day.
         let has_left = line.extra.is_from_exchange && matches!(line.pool, PoolId::Product(_));
-        current_ships_from(draft, line.pool)
-            .max(line.extra.ships_from.filter(|_| has_left && keeps_own))
+        let own = if has_left && keeps_own { line.extra.ships_from } else { None };
+        current_ships_from(draft, line.pool).max(own)
     });
     let ships_from = days.max();
     review.or_else(|| ships_from.map(Date::start).filter(|start| now < *start))

@@ -45,10 +45,12 @@ pub(crate) fn end(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Ar
         ending,
         Ending::ByStaff { restock: false } | Ending::ByCustomer { restock: false }
     );
-    for line in order.lines.iter().filter(|_| scraps) {
-        let pool = free_units_of(draft, line.pool);
-        let cause = Cause { party: Party::of(line), ..Cause::default() };
-        shift(draft, pool, Reason::Scrap, line.quantity.into(), cause);
+    if scraps {
+        for line in &order.lines {
+            let pool = free_units_of(draft, line.pool);
+            let cause = Cause { party: Party::of(line), ..Cause::default() };
+            shift(draft, pool, Reason::Scrap, line.quantity.into(), cause);
+        }
     }
     if ending == Ending::CalledOff && !draft.is_quiet() {
         draft.quietly(|draft| transition(draft, order, Status::Canceled))

@@ -68,8 +68,8 @@ impl Rule for WithdrawalByCode {
         code.require(draft)?;
         let account = by_email(draft.base(), self.email);
         let order = find(draft, statement.id, |owner| account == Some(owner))?;
-        if let Some(external) =
-            order.payment.extra.external.as_ref().filter(|_| order.is_paid_elsewhere())
+        if let Some(external) = order.payment.extra.external.as_ref()
+            && order.is_paid_elsewhere()
         {
             return Err(Refusal::HandledElsewhere {
                 number: external.main().and_then(|it| it.number.clone()),

@@ -3,6 +3,7 @@
 use crate::draft::Draft;
 use crate::effect::row::PaymentCall;
 use crate::effect::rules as effect;
+use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::payment::link::{LinkCall, Phase};
@@ -32,7 +33,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         // Each refund starts with no failed attempts. Level 1 keeps the effect unless the call changes.
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
-        if call_of(had) != call_of(has) || (is_other && draft.level() >= Level::SECOND) {
+        if call_of(had) != call_of(has) || (is_other && draft.has(Feature::ProviderReports)) {
             changed.push((now.payment_id(), has, now.pay_by, pause_ms(draft, now)));
         }
     }
@@ -41,14 +42,14 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
             effect::forget(draft, payment);
             continue;
         };
-        let is_level_1 = draft.level() < Level::SECOND;
+        let is_level_1 = !draft.has(Feature::ProviderReports);
         // Only nodes of release 0.1.0 read `not_after`, because a hold may be extended after the
         // call was decided.
         let confirms = is_level_1 && matches!(call, Call::Confirm { .. });
-        let not_after = pay_by.filter(|_| confirms).map(|end| end.plus(-LAST_START_MS));
+        let not_after = if confirms { pay_by.map(|end| end.plus(-LAST_START_MS)) } else { None };
         // A lookup needs to know when the call that it investigates was started.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
-        let provider = provider.filter(|_| !is_level_1);
+        let provider = if !is_level_1 { provider } else { None };
         effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider }, wait_ms);
     }
 }

@@ -7,6 +7,7 @@ use super::row::{Capture, Payment, PaymentStatus, Provider, RefundState};
 use super::state::release;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
+use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
@@ -19,15 +20,15 @@ pub(super) const OUTSIDE: &str = "outside";
 /// `capture.refund` is `Pending`, and schedules a check or void of any other attempt at the
 /// selected provider.
 pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) -> u32 {
-    let is_level_2 = draft.level() >= Level::SECOND;
-    if is_level_2 {
+    let has_reports = draft.has(Feature::ProviderReports);
+    if has_reports {
         refunds::adopt(order);
         follow_up_unless_named(draft, order, &capture.provider_ref);
     }
     let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
     let Capture { amount, refund, .. } = capture;
     order.payment.captures.push(capture);
-    if is_level_2 && refund == RefundState::Pending {
+    if has_reports && refund == RefundState::Pending {
         // The money is late, a duplicate, a surplus or the wrong amount, so all of it is refunded.
         let unwanted =
             NewRefund { capture: position, amount, reason: RefundReason::Unwanted, note: None };

@@ -152,7 +152,7 @@ fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Res
 /// Starts a payment attempt, which makes the leader ask the provider for the money. Also extends
 /// the payment deadline, by at most the confirmation grace period in total.
 pub(super) fn start_attempt(draft: &mut Draft<'_>, order: &mut Order) {
-    if draft.level() >= Level::SECOND {
+    if draft.has(Feature::ProviderReports) {
         order.extra.confirmed_at = Some(draft.now());
     }
     order.payment.status = PaymentStatus::Confirming;

@@ -96,8 +96,13 @@ pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
         return true;
     }
     let mut closing = order.clone();
-    let end = external.asked_at.filter(|_| external.is_asked).map(|at| at.plus(ANSWER_WAIT_MS));
-    let end = end.map(|earliest| link_wait::next_deadline(draft, &mut closing, earliest));
+    let end = match external.asked_at {
+        Some(asked_at) if external.is_asked => {
+            let earliest = asked_at.plus(ANSWER_WAIT_MS);
+            Some(link_wait::next_deadline(draft, &mut closing, earliest))
+        }
+        _ => None,
+    };
     match end {
         // It is not the buyer's fault that they have no link.
         Some(end) if draft.now() < end => {

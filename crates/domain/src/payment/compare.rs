@@ -317,8 +317,8 @@ fn end_or_continue(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let extra = &mut order.payment.extra;
     let awaits_click = extra.comparison.as_ref().is_some_and(|it| it.awaits_click);
     if let Some(external) = &mut extra.external {
-        if let Some(ending) =
-            external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid))
+        if let Some(ending) = external.ending
+            && !external.links.iter().any(PaymentLink::may_be_paid)
         {
             return unpaid_end::end(draft, order, ending);
         }

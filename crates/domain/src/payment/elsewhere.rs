@@ -20,9 +20,12 @@ pub(crate) fn refuse(
     action: &Action,
     touches: &[Touch],
 ) -> Result<(), Refusal> {
-    let Some(Touch::Order(id)) = touches.first().filter(|_| actor != Actor::Node) else {
+    let Some(Touch::Order(id)) = touches.first() else {
         return Ok(());
     };
+    if actor == Actor::Node {
+        return Ok(());
+    }
     let Some(order) = draft.get::<Order>(*id) else { return Ok(()) };
     let Some(external) = &order.payment.extra.external else { return Ok(()) };
     let is_staff = may(actor, Permission::OrdersAct) || may(actor, Permission::OrdersRead);

@@ -86,7 +86,9 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     };
     let moved = draft.written::<Order>().filter(|(before, now)| has_moved(*before, now));
     for id in moved.map(|(_, now)| now.id).collect::<Vec<_>>() {
-        if let Some(order) = draft.get::<Order>(id).filter(|_| draft.has(Feature::CompleteEvents)) {
+        if let Some(order) = draft.get::<Order>(id)
+            && draft.has(Feature::CompleteEvents)
+        {
             publish_difference(draft, &order);
         }
     }

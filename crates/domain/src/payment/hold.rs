@@ -7,6 +7,7 @@
 use super::row::PaymentStatus;
 use crate::draft::Draft;
 use crate::extension::lazy;
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
@@ -36,7 +37,7 @@ pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let method = order.payment.method.as_ref();
     let method = method.filter(|method| method.two_phase && method.reference.is_some());
     let Some(method) = method else { return false };
-    if order.extra.final_lookup_until.is_some() || draft.level() < Level::SECOND {
+    if order.extra.final_lookup_until.is_some() || !draft.has(Feature::ProviderReports) {
         return false;
     }
     let mut order = Order { pay_by: Some(step), due_at: Some(step), ..order.clone() };

@@ -24,7 +24,8 @@ pub(super) fn apply(
 ) -> Result<Done, Refusal> {
     let effect = follow(draft, &order, &mut external, report)?;
     external.open_next();
-    let ending = external.ending.filter(|_| !external.links.iter().any(PaymentLink::may_be_paid));
+    let ending =
+        if !external.links.iter().any(PaymentLink::may_be_paid) { external.ending } else { None };
     order.payment.extra.external = Some(external);
     Ok(done(match (effect, ending) {
         (Effect::Pay, _) => pay(draft, order),

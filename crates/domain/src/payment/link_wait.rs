@@ -33,7 +33,10 @@ pub(super) fn end_if_over(draft: &mut Draft<'_>, order: &mut Order) {
     let owed_ms = take_wait(draft, order, 0);
     let Some(grace) = &mut order.payment.extra.grace else { return };
     grace.waiting_since = None;
-    if let Some(pay_by) = order.pay_by.filter(|_| is_live && owed_ms >= NOTICED_MS) {
+    if let Some(pay_by) = order.pay_by
+        && is_live
+        && owed_ms >= NOTICED_MS
+    {
         grace.given_back_ms = grace.given_back_ms.saturating_add(owed_ms);
         hold_until(draft, order, pay_by.plus(owed_ms));
     }

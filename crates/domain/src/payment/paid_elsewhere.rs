@@ -20,9 +20,10 @@ use crate::order::row::{Order, Status};
 pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Order) -> Arc<Order> {
     let compares = draft.has(Feature::ComparedStates);
     late.payment.extra.review = None;
-    let Some(old) =
-        late.payment.extra.external.as_mut().filter(|_| order.status == Status::PaymentPending)
-    else {
+    if order.status != Status::PaymentPending {
+        return draft.put(order);
+    }
+    let Some(old) = late.payment.extra.external.as_mut() else {
         return draft.put(order);
     };
     // The other shop knows a link by its number, so the new order has as many.
@@ -38,7 +39,10 @@ pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Orde
         from.phase = Phase::Moved;
     }
     let adds_tax = old.adds_tax;
-    let origin = old.origin.filter(|_| compares).or(Some(late.id));
+    let origin = match old.origin {
+        Some(origin) if compares => Some(origin),
+        _ => Some(late.id),
+    };
     order.payment.extra.external =
         Some(External { adds_tax, links, origin, ..External::default() }.into());
     order.payment.method.clone_from(&late.payment.method);

@@ -243,13 +243,15 @@ fn announce(draft: &mut Draft<'_>, order: &mut Order, before: &[RefundEntry]) {
                 {
                     notify_of_change(draft, order, OrderNotice::RefundFailed(refund.id));
                 }
-                (PaymentEvent::RefundFailed, is_short.then_some(Review::RefundFailed))
+                let review = if is_short { Some(Review::RefundFailed) } else { None };
+                (PaymentEvent::RefundFailed, review)
             }
             status @ (RefundStatus::Pending | RefundStatus::Succeeded) => {
                 let is_done = status == RefundStatus::Succeeded;
                 let what =
                     if is_done { PaymentEvent::Refunded } else { PaymentEvent::RefundRequested };
-                let review = (is_kept && was.is_none()).then_some(Review::RefundedAtProvider);
+                let review =
+                    if is_kept && was.is_none() { Some(Review::RefundedAtProvider) } else { None };
                 if review.is_none() && was.is_none() {
                     end_failure_review(order);
                 }

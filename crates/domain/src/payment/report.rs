@@ -124,9 +124,11 @@ impl Order {
     pub fn unused_reference(&self, provider: Provider) -> Option<&str> {
         let waits =
             (self.status, self.payment.status) == (Status::PaymentPending, PaymentStatus::Pending);
-        let method =
-            self.payment.method.as_ref().filter(|it| it.provider == provider && it.two_phase);
-        method.filter(|_| waits)?.reference.as_deref()
+        let method = self.payment.method.as_ref()?;
+        if !waits || method.provider != provider || !method.two_phase {
+            return None;
+        }
+        method.reference.as_deref()
     }
 }
 

@@ -138,12 +138,10 @@ pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
     let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
     ended.payment.balance_mut().carried_over = amount;
-    (amount > 0).then_some(Transfer {
-        amount,
-        received_at,
-        reference: None,
-        status: TransferStatus::CarriedOver,
-    })
+    if amount <= 0 {
+        return None;
+    }
+    Some(Transfer { amount, received_at, reference: None, status: TransferStatus::CarriedOver })
 }
 
 /// Removes up to `most` of transferred money that pays for nothing: first from the order's deposit,
@@ -155,7 +153,9 @@ fn take_unspent(order: &mut Order, most: i64) -> i64 {
         let balance = order.payment.balance_mut();
         balance.deposit = balance.deposit.saturating_sub(taken);
     }
-    while let Some((position, amount)) = last_owed_capture(order).filter(|_| taken < most) {
+    while let Some((position, amount)) = last_owed_capture(order)
+        && taken < most
+    {
         let part = amount.min(most.saturating_sub(taken));
         shrink_last_capture(order, position, part);
         taken = taken.saturating_add(part);
@@ -174,7 +174,10 @@ fn last_owed_capture(order: &Order) -> Option<(u32, i64)> {
         && capture.refund == RefundState::Pending
         && refunds.all(|it| it.status == RefundStatus::Pending)
         && (position > 0 || !(order.status.is_sold() || order.status == Status::Returned));
-    is_owed.then_some((position, capture.amount))
+    if !is_owed {
+        return None;
+    }
+    Some((position, capture.amount))
 }
 
 /// Lowers the last capture and its pending refunds by `part`, and removes whatever reaches 0.

@@ -441,7 +441,11 @@ impl Payment {
         }
         // The first capture paid the order, and the second holds what was too much.
         let from_transfers = &self.extra.balance.as_ref()?.captures;
-        (from_transfers.starts_with(&[0, 1]) && self.owed_of(1) > 0).then(|| self.owed_of(1))
+        if from_transfers.starts_with(&[0, 1]) && self.owed_of(1) > 0 {
+            Some(self.owed_of(1))
+        } else {
+            None
+        }
     }
 
     /// Returns the part of the total that staff have waived, and that the buyer has not paid since.

@@ -92,7 +92,7 @@ impl Rule for PaymentLook {
             if draft.has(Feature::ComparedStates) {
                 read_reinstated_again(draft, order.extra.reinstated_as);
             }
-        } else if draft.level() < Level::SECOND {
+        } else if !draft.has(Feature::ProviderReports) {
             payment.has_news = payment.method.is_some();
         } else {
             let chosen = payment.method.iter().map(|method| method.provider);
@@ -334,7 +334,7 @@ fn decline(
 /// Marks the money owed on each capture that `went_back` selects as refunded, and publishes that.
 /// The payment counts as refunded once nothing more is owed.
 fn record_refunded(draft: &mut Draft<'_>, order: &mut Order, went_back: impl Fn(&Capture) -> bool) {
-    if draft.level() < Level::SECOND {
+    if !draft.has(Feature::ProviderReports) {
         return level1::record_refunded(draft, order, went_back);
     }
     let is_owed = |position, capture: &Capture| {
@@ -372,7 +372,9 @@ fn resolve(draft: &mut Draft<'_>, command: &PaymentResolve) -> Result<Done, Refu
         Resolution::NotCaptured if status == PaymentStatus::Confirming => {
             let attempt = order.payment.attempt;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
-            if let Some(provider) = provider.filter(|_| draft.level() >= Level::SECOND) {
+            if let Some(provider) = provider
+                && draft.has(Feature::ProviderReports)
+            {
                 // The provider has not confirmed this, so check with it.
                 order.payment.check(provider, draft.stamp().revision);
             }

@@ -5,6 +5,7 @@ use super::events::{publish, publish_refund};
 use super::level1;
 use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
+use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
 use crate::kernel::version::Level;
 use crate::order::row::{EndReason, Order};
@@ -31,7 +32,9 @@ pub(crate) fn release(payment: &mut Payment) {
     let is_wanted = payment.to_void.is_none();
     let method = payment.method.as_ref();
     let method = method.filter(|method| method.two_phase && method.reference.is_some());
-    if let Some(method) = method.filter(|_| is_wanted) {
+    if let Some(method) = method
+        && is_wanted
+    {
         payment.to_void = Some(Box::new(method.clone()));
     }
 }
@@ -57,7 +60,7 @@ pub(crate) fn refund(
     reason: RefundReason,
     note: Option<BuyerText>,
 ) {
-    if draft.level() < Level::SECOND {
+    if !draft.has(Feature::ProviderReports) {
         return level1::refund(draft, order);
     }
     adopt(order);

@@ -19,7 +19,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         order.extra.is_transfer_asked
             || (order.extra.is_reservation && order.payment.extra.balance.is_some())
     });
-    let deadline = |order: &Order| order.pay_by.filter(|_| order.status == Status::PaymentPending);
+    let deadline =
+        |order: &Order| if order.status == Status::PaymentPending { order.pay_by } else { None };
     let changed =
         asked.filter(|(before, now)| before.and_then(deadline).or(deadline(now)).is_some());
     let changed: Vec<_> = changed.map(|(_, now)| (now.id, deadline(now))).collect();

@@ -34,7 +34,7 @@ pub(crate) fn usages(draft: &mut Draft<'_>, sale: &Sale, buyer: Buyer) -> Vec<Pe
         return Vec::new();
     }
     let user = draft.get::<User>(buyer.id);
-    let mailbox = user.as_ref().and_then(|user| user.extra.mailbox).filter(|_| by.mailbox);
+    let mailbox = if by.mailbox { user.as_ref().and_then(|user| user.extra.mailbox) } else { None };
     let claim = buyer.claim.or_else(|| user?.extra.claim).filter(|_| by.claim);
     let sale = sale.whole();
     let usage = |identity| {

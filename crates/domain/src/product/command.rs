@@ -122,7 +122,9 @@ impl ProductUpdate {
         set(&mut extra.variants, &changes.variants);
         set(&mut extra.cancel_until, &changes.cancel_until);
         extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
-        if let Some(images) = changes.images.as_ref().filter(|_| extra.parent.is_some()) {
+        if let Some(images) = changes.images.as_ref()
+            && extra.parent.is_some()
+        {
             extra.has_own_images = !images.is_empty();
         }
     }

@@ -124,7 +124,9 @@ fn update(draft: &mut Draft<'_>, command: &ProductUpdate) -> Result<Done, Refusa
     errors.refuse()?;
     fields::sku(draft, changes.sku.as_ref().and_then(Option::as_ref), product.id)?;
     command.apply(&mut product);
-    if let Some(parent) = product.extra.parent.filter(|_| !product.extra.has_own_images) {
+    if let Some(parent) = product.extra.parent
+        && !product.extra.has_own_images
+    {
         product.extra.images = load(draft, parent)?.extra.images;
     }
     let product = draft.put(product);

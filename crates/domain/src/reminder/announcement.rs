@@ -68,7 +68,10 @@ impl Service {
         if pools.iter().any(|pool| pool.balances.available > 0) {
             return if sale.paused { None } else { Some(Self::Mail) };
         }
-        pools.iter().any(|pool| pool.balances.stocked() > 0).then_some(Self::Drop)
+        if !pools.iter().any(|pool| pool.balances.stocked() > 0) {
+            return None;
+        }
+        Some(Self::Drop)
     }
 }
 
@@ -172,7 +175,10 @@ impl Rule for NextDropStep {
 pub fn sale_of_variant(view: &dyn RowSource, sale: &Sale, chosen: ProductId) -> Option<SaleId> {
     let mut parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
     let own = parts.find(|part| part.product == chosen)?;
-    (view.get::<Pool>(PoolId::Sale(own.id))?.balances.stocked() > 0).then_some(own.id)
+    if view.get::<Pool>(PoolId::Sale(own.id))?.balances.stocked() <= 0 {
+        return None;
+    }
+    Some(own.id)
 }
 
 /// Returns whether a buyer gets the mail about a sale, and counts it towards their daily limit if so. They

@@ -55,15 +55,23 @@ impl ReminderList {
     /// Mails wait while the product is a draft or discontinued. Once the sale is over or
     /// `mail_until` is reached, only deleting is left.
     pub fn task(&self, view: &dyn RowSource, now: Millis) -> Option<Task> {
-        let sale = view.get::<Sale>(self.sale).filter(|_| !self.is_finished)?;
+        let sale = view.get::<Sale>(self.sale)?;
+        if self.is_finished {
+            return None;
+        }
         if sale.is_over(now) || self.mail_until <= now {
             // The notice that the sale will never open still needs the reminders to find its recipients.
-            let notice = view.get::<Mailing>(Content::plan_id(sale.id)).filter(|_| !sale.opened);
-            return notice.is_none_or(|it| !it.is_sending()).then_some(Task::Delete);
+            let notice =
+                if !sale.opened { view.get::<Mailing>(Content::plan_id(sale.id)) } else { None };
+            return if notice.is_none_or(|it| !it.is_sending()) {
+                Some(Task::Delete)
+            } else {
+                None
+            };
         }
         let product = view.get::<Product>(sale.product)?;
         let is_offered = !product.extra.is_draft && !product.discontinued;
-        let mail = (self.pending > 0 && is_offered).then_some(Task::Mail);
+        let mail = if self.pending > 0 && is_offered { Some(Task::Mail) } else { None };
         self.next_sessions.map(Task::ExtendSessions).or(mail)
     }
 }

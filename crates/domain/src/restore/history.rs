@@ -32,7 +32,10 @@ pub fn lost_by_restore(view: &dyn RowSource, revision: Revision) -> Option<Milli
     ];
     let has_survived = revision.get() == 0
         || traces.into_iter().flatten().any(|it| (revision..restore.stamp.revision).contains(&it));
-    (!has_survived).then_some(restore.stamp.now)
+    if has_survived {
+        return None;
+    }
+    Some(restore.stamp.now)
 }
 
 /// Returns the audit entry of the first restore or recovery after `revision`, if any.

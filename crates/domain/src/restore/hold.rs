@@ -52,7 +52,7 @@ impl ShopMode {
     pub(crate) fn sells(self) -> bool {
         match self {
             Self::Open => true,
-            Self::Restored(level) => level < Level::SECOND,
+            Self::Restored(level) => !level.has(Feature::ClosedAfterRestore),
             Self::Stale => false,
         }
     }

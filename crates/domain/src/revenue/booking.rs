@@ -73,7 +73,9 @@ impl Booking {
         // with that day if staff correct a transfer.
         if before.and_then(Order::paid_at) != order.paid_at() {
             for (state, sign) in before.map(|it| (it, -1)).into_iter().chain([(order, 1)]) {
-                if let Some(at) = state.paid_at().filter(|_| state.payment.is_from_balance(0)) {
+                if let Some(at) = state.paid_at()
+                    && state.payment.is_from_balance(0)
+                {
                     if all.last().is_none_or(|it| it.transaction.at != at) {
                         all.push(Self::of(correction(order, at, 0), None));
                     }
@@ -136,12 +138,11 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
     });
     // Money that moved on to a reinstating order is subtracted here, and added there.
     let moved = earlier.carried_over.saturating_sub(balance.carried_over);
-    changed
-        .chain(
-            (moved != 0)
-                .then(|| correction(order, balance.last_received_at().unwrap_or(now), moved)),
-        )
-        .collect()
+    let mut all: Vec<_> = changed.collect();
+    if moved != 0 {
+        all.push(correction(order, balance.last_received_at().unwrap_or(now), moved));
+    }
+    all
 }
 
 /// Returns the corrections that move an unpaid order's transfers to another country, if a new

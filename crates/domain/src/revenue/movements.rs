@@ -90,7 +90,9 @@ impl Transaction {
             // Book the change in this refund, but no more than `rest`. A failed refund that is
             // still owed leaves `rest` at 0, so neither the failure nor its retry is booked.
             let part = standing(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
-            all.extend((part != 0).then(|| Self::refund(order, refund, now, part)));
+            if part != 0 {
+                all.push(Self::refund(order, refund, now, part));
+            }
             rest = rest.saturating_sub(part);
         }
         let kind = match rest {
@@ -124,7 +126,11 @@ impl Transaction {
         let reversal = |refund: &RefundEntry| {
             let left = order.payment.extra.refunds.iter().find(|it| it.id == refund.id);
             let part = left.map_or(0, |it| it.amount).saturating_sub(refund.amount);
-            (part < 0).then(|| Self::refund(before, refund, refund.created_at, part))
+            if part < 0 {
+                Some(Self::refund(before, refund, refund.created_at, part))
+            } else {
+                None
+            }
         };
         refunds.filter_map(reversal).collect()
     }
@@ -139,14 +145,14 @@ impl Transaction {
             // Money that did not pay for the order got its refund when it came.
             let refunded_at =
                 refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
-            let at = order
-                .paid_at()
-                .filter(|_| capture == 0)
-                .or(refunded_at)
-                .unwrap_or(order.ticket.now);
+            // Only the first capture has paid the order.
+            let paid_at = if capture == 0 { order.paid_at() } else { None };
+            let at = paid_at.or(refunded_at).unwrap_or(order.ticket.now);
             let is_stored = order.payment.received_at(capture).is_some()
                 || order.payment.is_from_balance(capture);
-            all.extend((!is_stored).then(|| Self::payment(order, capture, at)));
+            if !is_stored {
+                all.push(Self::payment(order, capture, at));
+            }
         }
         let mut to_retry = BTreeMap::<u32, i64>::new();
         for refund in refunds.iter() {
@@ -164,7 +170,9 @@ impl Transaction {
             } else {
                 owed.saturating_sub(refund.amount).max(0)
             };
-            all.extend((part > 0).then(|| Self::refund(order, refund, refund.created_at, part)));
+            if part > 0 {
+                all.push(Self::refund(order, refund, refund.created_at, part));
+            }
         }
         // What the refunds do not explain was charged back, up to the amount of the lost dispute.
         let counted = all.iter().map(|it| it.amount.min(0)).fold(0, i64::saturating_add);
@@ -172,7 +180,9 @@ impl Transaction {
             outgoing_total(order).saturating_add(counted).min(order.payment.charged_back_in_all());
         let kind = TransactionKind::Chargeback;
         let at = order.row.updated.now;
-        all.extend((rest > 0).then(|| Self::new(order, 0, kind, at, rest.saturating_neg())));
+        if rest > 0 {
+            all.push(Self::new(order, 0, kind, at, rest.saturating_neg()));
+        }
         all.retain(|it| it.at < until);
         all
     }

@@ -33,7 +33,8 @@ pub struct SafeDefaults {
 impl SafeDefaults {
     /// Returns the defaults for a sale with or without a draw, in a shop with this time to pay.
     pub fn of(is_draw: bool, shop_seconds: i64) -> Self {
-        let pay_within_seconds = is_draw.then(|| DRAW_PAY_WITHIN_SECONDS.max(shop_seconds));
+        let pay_within_seconds =
+            if is_draw { Some(DRAW_PAY_WITHIN_SECONDS.max(shop_seconds)) } else { None };
         Self { pay_within_seconds, sale_only: true }
     }
 }
@@ -41,10 +42,10 @@ impl SafeDefaults {
 /// Returns the warnings about a whole sale, as the rows are in `view`. A closed sale and a variant's sale have
 /// none.
 pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
-    let product = view.get::<Product>(sale.product);
-    let Some(product) = product.filter(|_| !sale.closed && sale.extra.parent.is_none()) else {
+    if sale.closed || sale.extra.parent.is_some() {
         return Vec::new();
-    };
+    }
+    let Some(product) = view.get::<Product>(sale.product) else { return Vec::new() };
     let parts: Vec<_> = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id)).collect();
     let is_empty = |part: &Arc<Sale>| {
         part.extra.units_to_take == 0 && balances(view, PoolId::Sale(part.id)).stocked() == 0

@@ -102,7 +102,7 @@ impl Rule for SaleVariantAdd {
         // An open sale keeps the price that it opened with.
         let has_its_price = sale.takes_new_price(draft.now())
             || (sale.extra.follows_product && product.extra.has_own_price);
-        let price = self.price.or((!has_its_price).then_some(sale.price));
+        let price = if has_its_price { self.price } else { self.price.or(Some(sale.price)) };
         require_currency(price.unwrap_or(product.price), sale.price)?;
         require_units(&pool_of(draft, PoolId::Product(product.id)), Bucket::Available, self.units)?;
         let mut own = variant::new(SaleId::new(draft.new_id()), &sale, &product, price);

@@ -479,7 +479,7 @@ fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
     let is_line_empty = queue::close(draft, PoolId::Sale(sale.id));
     let has_room = draft.changes() < FORGET_CHANGES_MAX;
     let is_forgotten = person::forget(draft, sale.id, has_room);
-    sale.due_at = (!is_line_empty || !is_forgotten).then_some(draft.now());
+    sale.due_at = if !is_line_empty || !is_forgotten { Some(draft.now()) } else { None };
     let sale = (*draft.put(sale)).clone();
     if !was_closed {
         supply::discard(draft, &sale);

@@ -17,9 +17,12 @@ use crate::waitlist::row::WaitlistEntry;
 /// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which then waits behind the
 /// draw.
 pub(crate) fn to_freeze(draft: &mut Draft<'_>, mut draw: Draw) -> Draw {
-    let Some(last) = draw.entries.checked_sub(1).filter(|_| armed(Bug::DrawDropsEntry)) else {
+    let Some(last) = draw.entries.checked_sub(1) else {
         return draw;
     };
+    if !armed(Bug::DrawDropsEntry) {
+        return draw;
+    }
     let leaf = draft.get::<DrawLeaf>((draw.sale, last));
     if let Some(entry) = leaf.and_then(|leaf| draft.get::<WaitlistEntry>(leaf.entry)) {
         if entry.is_unreached() {

@@ -83,7 +83,10 @@ pub(crate) fn settles_twice() -> bool {
 /// If [`Bug::FenceIgnored`] is armed, returns a copy of an ended order to be treated as payable.
 /// Otherwise returns `None`.
 pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
-    armed(Bug::FenceIgnored).then(|| Order { pay_by: None, ..order.clone() })
+    if !armed(Bug::FenceIgnored) {
+        return None;
+    }
+    Some(Order { pay_by: None, ..order.clone() })
 }
 
 /// Publishes `OrderCreated` for an order that may yet be refused, if the deliberate bug

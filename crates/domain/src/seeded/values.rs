@@ -36,7 +36,10 @@ pub(crate) fn reorder<T>(rows: &mut [T]) {
 /// Returns the parent sale that the per-customer limit counts under, or `None` if
 /// [`Bug::LimitPerVariant`] is armed.
 pub(crate) fn parent_sale<T>(parent: Option<T>) -> Option<T> {
-    parent.filter(|_| !armed(Bug::LimitPerVariant))
+    if armed(Bug::LimitPerVariant) {
+        return None;
+    }
+    parent
 }
 
 /// Panics at an order line of seven units if [`Bug::RuleAssertionFails`] is armed.

@@ -27,7 +27,8 @@ impl Agreed {
         let FormerPromises { has_terms, returns, delivery_time, .. } =
             former.map_or_else(|| promises(&shop.profile, revision), |row| (*row).clone());
         let mut versions = (1..=shop.last_terms).rev().filter_map(|it| view.get::<Terms>(it));
-        let terms = versions.find(|it| it.stamp.revision <= revision).filter(|_| has_terms);
+        let terms =
+            if has_terms { versions.find(|it| it.stamp.revision <= revision) } else { None };
         Self { terms: terms.map(|it| it.text.clone()), returns, delivery_time }
     }
 }

@@ -157,7 +157,7 @@ impl ShippingRule {
     /// currency.
     pub fn fee_for(&self, subtotal: Money) -> Option<i64> {
         if self.fee.currency != subtotal.currency {
-            return (self.fee.amount == 0).then_some(0);
+            return if self.fee.amount == 0 { Some(0) } else { None };
         }
         let is_free = self.free_from.is_some_and(|least| subtotal.amount >= least);
         Some(if is_free { 0 } else { self.fee.amount })

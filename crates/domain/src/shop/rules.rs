@@ -65,7 +65,9 @@ impl Rule for ShopUpdate {
             "would_end_places",
         )?;
         let terms = &self.profile.pages.terms;
-        if let Some(text) = terms.clone().filter(|_| *terms != profile.pages.terms) {
+        if let Some(text) = terms.clone()
+            && *terms != profile.pages.terms
+        {
             last_terms = last_terms.saturating_add(1);
             draft.put(Terms { version: last_terms, text, stamp: draft.stamp() });
         }

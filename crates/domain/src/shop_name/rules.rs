@@ -108,7 +108,10 @@ impl NameChange {
             ChangeKind::Remove => listed.name == self.name,
         };
         let address = &after.all.first()?.name;
-        moves.then(|| format!("{scheme}://{address}{port_and_path}"))
+        if !moves {
+            return None;
+        }
+        Some(format!("{scheme}://{address}{port_and_path}"))
     }
 }
 

@@ -5,6 +5,7 @@ use super::row::TestClock;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -21,7 +22,7 @@ impl Rule for ClockAdvance {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let ahead_ms = draft.get::<TestClock>(()).map_or(0, |row| row.ahead_ms);
-        if *self == Self::RESET && draft.level() >= Level::SECOND {
+        if *self == Self::RESET && draft.has(Feature::TestClockReset) {
             if ahead_ms > 0 {
                 draft.delete::<TestClock>(());
             }

@@ -387,7 +387,7 @@ fn require_erasable(draft: &mut Draft<'_>, user: &User) -> Result<(), Refusal> {
         return Err(Refusal::LastAdmin);
     }
     let has_open_orders = unpaid::has_open(draft, user.id);
-    if draft.level() >= Level::SECOND && unpaid::is_owed(draft, user.id) {
+    if draft.has(Feature::PartialRefunds) && unpaid::is_owed(draft, user.id) {
         return Err(Refusal::MoneyOwed { has_open_orders });
     }
     if has_open_orders { Err(Refusal::OrdersOpen) } else { Ok(()) }

@@ -13,7 +13,10 @@ use crate::view::{RowSource, View as _};
 /// Returns the number of entries ahead of `entry` on its waitlist, counted up to `most`; `None` if
 /// the entry has ended.
 pub fn position(view: &dyn RowSource, entry: &WaitlistEntry, most: usize) -> Option<u32> {
-    entry.is_waiting().then(|| before(view, entry, entry.rank(), most))
+    if !entry.is_waiting() {
+        return None;
+    }
+    Some(before(view, entry, entry.rank(), most))
 }
 
 /// How many entries are ahead on a waitlist with a draw.

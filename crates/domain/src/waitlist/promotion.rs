@@ -186,7 +186,9 @@ fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option
     if places::has_fitting(draft, &draw, fits) {
         return Some(Turn::Drawn(draw));
     }
-    if let Some(until) = (fits > 0).then(|| wait::begin(draft, sale, &draw)).flatten() {
+    if fits > 0
+        && let Some(until) = wait::begin(draft, sale, &draw)
+    {
         if draft.get::<Sale>(sale.id).is_some_and(|it| it.due_at.is_none_or(|at| until < at)) {
             keep_due(draft, pool, until);
         }
@@ -219,20 +221,23 @@ fn advance(
         let lot = entry.lot.map(|lot| Lot { passed_at: Some(place), ..lot });
         queue::rewrite(draft, &entry, WaitlistEntry { lot, ..(*entry).clone() });
     }
-    draft.get::<WaitlistEntry>(entry.id).filter(|_| is_served)
+    if !is_served {
+        return None;
+    }
+    draft.get::<WaitlistEntry>(entry.id)
 }
 
 /// Returns whether the entry's customer has an unpaid order on its sale. That is temporary, so the
 /// entry keeps its place.
 fn must_wait(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
-    let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
+    let sale = if draft.has(Feature::KeptPlaces) { queue::sale_of(draft, entry) } else { None };
     sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
 }
 
 /// Returns the quantity to order for an entry: what it wants, capped by the customer's remaining
 /// allowance.
 fn quantity(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> u32 {
-    let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
+    let sale = if draft.has(Feature::KeptPlaces) { queue::sale_of(draft, entry) } else { None };
     let buyer = Buyer { id: entry.customer, claim: None };
     // With no allowance left, order one unit, so that the order is refused for the limit.
     sale.map_or(entry.quantity, |sale| {
@@ -334,7 +339,10 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
 fn ship_to(draft: &Draft<'_>, entry: &WaitlistEntry) -> Option<ShipTo> {
     let copy = || entry.address.clone().map(|sealed| ShipTo::sent(sealed, entry.country));
     let known = entry.saved_address.map(ShipTo::Saved).or_else(copy);
-    known.or_else(|| (draft.level() >= Level::SECOND).then_some(ShipTo::Later))
+    if known.is_none() && draft.has(Feature::OrderCorrections) {
+        return Some(ShipTo::Later);
+    }
+    known
 }
 
 fn notify(draft: &mut Draft<'_>, order: &Order) {

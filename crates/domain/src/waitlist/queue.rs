@@ -227,9 +227,12 @@ pub(super) fn rewrite(draft: &mut Draft<'_>, before: &WaitlistEntry, now: Waitli
 /// an unpaid order for `line` (`is_holding`), and as waiting again when it ends. Only sales with a
 /// draw are marked in advance; others are checked when the entry is served.
 pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, is_holding: bool) {
-    let Some(whole) = line.extra.parent_sale.filter(|_| draft.has(Feature::KeptPlaces)) else {
+    let Some(whole) = line.extra.parent_sale else {
         return;
     };
+    if !draft.has(Feature::KeptPlaces) {
+        return;
+    }
     // Without a draw, this is checked at the entry's turn. A draw must know earlier, or units would
     // be held back for the entry.
     if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {

@@ -137,18 +137,22 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     require_fits(address.as_ref())?;
     let (product, sale) = create::target(draft, target)?;
     field::require(address.is_some() || product.no_shipping, "/address", "required")?;
-    let saved_address = if let Some(ShipTo::Saved(id)) = address { Some(*id) } else { None };
-    let saved_address = saved_address.filter(|_| draft.level() >= Level::SECOND);
+    let saved_address = match address {
+        Some(ShipTo::Saved(id)) if draft.has(Feature::OrderCorrections) => Some(*id),
+        _ => None,
+    };
     let address = Destination::of(draft, customer, address.as_ref())?;
     if !sale.as_ref().map_or(product.waitlist, |sale| sale.waitlist) {
         return Err(Refusal::WaitlistOff);
     }
     let draw = sale.as_ref().and_then(|sale| draw::of(draft, sale));
-    let drawn_sale = sale.as_deref().filter(|_| draw.is_some());
+    let drawn_sale = if draw.is_some() { sale.as_deref() } else { None };
     let collecting = draw.filter(|draw| draw.state() == DrawState::Collecting);
     require_open(draft, &product, sale.as_deref(), collecting.is_some())?;
     create::require_sale(&product, sale.as_deref())?;
-    if let Some(address) = address.as_ref().filter(|_| !product.no_shipping) {
+    if let Some(address) = address.as_ref()
+        && !product.no_shipping
+    {
         address.fee(draft, sale.as_ref().map_or(product.price, |sale| sale.price))?;
     }
     if let Some(sale) = &sale {
@@ -206,7 +210,9 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
         draw::count(draft, target, quantity, 1);
     }
     let mut lot = entrant.map(|entrant| entrant.lot);
-    if let Some(sale) = drawn_sale.filter(|_| lot.is_none()) {
+    if let Some(sale) = drawn_sale
+        && lot.is_none()
+    {
         seeded::throw_again(draft, sale.id);
         lot = seeded::late_lot(draft, sale.id, *id, quantity);
     }

@@ -15,8 +15,11 @@ use crate::view::View as _;
 
 /// Returns the time until which a draw's free units are held back, or `None` if they are not.
 pub(crate) fn until(draft: &mut Draft<'_>, draw: &Draw) -> Option<Millis> {
-    let wait = draft.has(Feature::WaitingUnits).then(|| draft.get::<UnitsWait>(draw.sale))??;
-    (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
+    if !draft.has(Feature::WaitingUnits) {
+        return None;
+    }
+    let wait = draft.get::<UnitsWait>(draw.sale)?;
+    if draft.now() < wait.until && has_entries(draft, draw) { Some(wait.until) } else { None }
 }
 
 /// Reserves a sale's free units for one payment period when they are too few for any entry of its

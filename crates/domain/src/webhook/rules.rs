@@ -215,7 +215,8 @@ fn report(draft: &mut Draft<'_>, command: &WebhookReport) -> Result<Done, Refusa
             failures = failures.saturating_add(1);
             let since = *failing_since.get_or_insert(now);
             next_at = now.plus(wait_ms);
-            disabled = (since.plus(FAILING_MS_MAX) <= now).then_some(DisabledBy::Failures);
+            disabled =
+                if since.plus(FAILING_MS_MAX) <= now { Some(DisabledBy::Failures) } else { None };
         }
         RoundEnd::Gone => disabled = Some(DisabledBy::Gone),
     }
