@@ -201,13 +201,17 @@ impl Report {
                 values: Vec::new(),
             }
         });
-        let sheets = (!file.ignored_sheets.is_empty()).then(|| ImportNote {
-            code: "other_sheets".into(),
-            detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
-            lines: Vec::new(),
-            column: None,
-            values: Vec::new(),
-        });
+        let sheets = if !file.ignored_sheets.is_empty() {
+            Some(ImportNote {
+                code: "other_sheets".into(),
+                detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
+                lines: Vec::new(),
+                column: None,
+                values: Vec::new(),
+            })
+        } else {
+            None
+        };
         let values = unread.into_iter().map(|Unread { title, values, lines }| {
             let quoted: Vec<_> = values.iter().map(|it| format!("\"{it}\"")).collect();
             let detail =

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use firstcome_api_types::import::ImportedLine;
+use firstcome_domain::Feature;
 use firstcome_domain::command::OrderShip;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::date::Date;
@@ -163,7 +164,7 @@ impl Check<'_> {
                 };
                 tracking::read_cell(written).inspect_err(wrong).ok()
             });
-        let can_correct = self.rows.level() >= Level::SECOND;
+        let can_correct = self.rows.level().has(Feature::OrderCorrections);
         let mut carrier = line.filled("carrier").map(str::to_owned);
         if !can_correct && carrier.take().is_some() {
             self.report.note(line.number, Note::CarrierIgnored);

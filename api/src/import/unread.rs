@@ -42,7 +42,11 @@ pub(super) fn columns(table: &Table) -> impl Iterator<Item = Unread> {
             }
         }
         let values = values.into_iter().map(shortened).collect();
-        (!lines.is_empty()).then(|| Unread { title: title.to_owned(), values, lines })
+        if !lines.is_empty() {
+            Some(Unread { title: title.to_owned(), values, lines })
+        } else {
+            None
+        }
     })
 }
 

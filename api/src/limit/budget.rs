@@ -174,7 +174,8 @@ impl Budgets {
         };
         // Signed-in buyers may share an address, and the rate limits of an account keep it from filling a
         // budget. Winners load their pictures without a token.
-        let client = holder.network.filter(|_| !holder.has_token && budget != Budget::Reserved);
+        let client =
+            if !holder.has_token && budget != Budget::Reserved { holder.network } else { None };
         let place = slots.places.take(client, 1, wait).await;
         if place.is_none() {
             slots.refusals.inc();

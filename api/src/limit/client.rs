@@ -38,8 +38,11 @@ impl RateLimits {
             return Some(ClientAddress { ip, is_shared: !self.loopback });
         }
         let is_local = ip.is_loopback() && !headers.contains_key(X_FORWARDED_FOR);
-        (self.loopback || !is_local)
-            .then(|| ClientAddress { ip: self.behind_proxies(ip, headers), is_shared: false })
+        if self.loopback || !is_local {
+            Some(ClientAddress { ip: self.behind_proxies(ip, headers), is_shared: false })
+        } else {
+            None
+        }
     }
 
     /// The address that a request comes from; `None` if a proxy on this machine hides it.
@@ -47,8 +50,11 @@ impl RateLimits {
         let ip = peer.ip.to_canonical();
         let is_unlisted =
             ip.is_loopback() && headers.contains_key(X_FORWARDED_FOR) && !self.trusts(ip);
-        (peer.bare_proxy != BareProxy::Yes && !is_unlisted)
-            .then(|| self.behind_proxies(ip, headers))
+        if peer.bare_proxy != BareProxy::Yes && !is_unlisted {
+            Some(self.behind_proxies(ip, headers))
+        } else {
+            None
+        }
     }
 
     /// Returns whether this address is a proxy whose `X-Forwarded-For` is trusted.

@@ -29,7 +29,9 @@ pub(super) fn open_enums(schemas: &mut Map<String, Value>, mut responses: Vec<St
         .collect();
     let mut seen = BTreeSet::new();
     while let Some(name) = responses.pop() {
-        if let Some(schema) = schemas.get_mut(&name).filter(|_| seen.insert(name)) {
+        if let Some(schema) = schemas.get_mut(&name)
+            && seen.insert(name)
+        {
             open(schema, &enums, &mut responses);
         }
     }

@@ -257,8 +257,8 @@ impl Spec {
             Success::List(_) => PAGING.as_slice(),
             _ => &[],
         };
-        let consistency = (self.reads != Reads::None).then_some(CONSISTENCY);
-        let order = self.sortable.then_some(ORDER);
+        let consistency = if self.reads != Reads::None { Some(CONSISTENCY) } else { None };
+        let order = if self.sortable { Some(ORDER) } else { None };
         // A route may describe its own `limit`.
         let paging = paging.iter().filter(|it| self.query.iter().all(|own| own.name != it.name));
         self.query.iter().chain(paging).copied().chain(order).chain(consistency)

@@ -52,10 +52,12 @@ impl Pattern {
     /// pattern has no id, or `None` if the path does not match.
     pub(crate) fn id_in(self, path: &str) -> Option<&str> {
         let rest = path.strip_prefix(self.before_id)?;
-        let Some(after) = self.after_id else { return rest.is_empty().then_some(rest) };
+        let Some(after) = self.after_id else {
+            return if rest.is_empty() { Some(rest) } else { None };
+        };
         let id = rest.strip_suffix(after)?;
         let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-        (is_plain && !id.is_empty()).then_some(id)
+        if is_plain && !id.is_empty() { Some(id) } else { None }
     }
 }
 
@@ -73,8 +75,10 @@ impl Endpoints {
     /// Serves a request, bypassing the router if it matches one of the direct routes.
     pub(crate) async fn respond(&self, request: Request<Body>) -> Response {
         let found = self.direct.iter().find_map(|route| {
-            let is_its_verb = route.spec.operation.verb.as_str() == request.method().as_str();
-            Some((route, route.pattern.id_in(request.uri().path()).filter(|_| is_its_verb)?))
+            if route.spec.operation.verb.as_str() != request.method().as_str() {
+                return None;
+            }
+            Some((route, route.pattern.id_in(request.uri().path())?))
         });
         if let Some((DirectRoute { app, spec, slot, handler, .. }, id)) = found {
             let ids = (code::id(id).into_owned(), String::new());

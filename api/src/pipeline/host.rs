@@ -216,12 +216,11 @@ impl Host for NodeHost {
             ),
         ];
         let rates = rates.into_iter().filter_map(|(of, provider, setting, rate, calls)| {
-            (options.payments.offers(of) && rate > 0).then_some(ProviderRate {
-                provider,
-                setting,
-                rate,
-                calls,
-            })
+            if options.payments.offers(of) && rate > 0 {
+                Some(ProviderRate { provider, setting, rate, calls })
+            } else {
+                None
+            }
         });
         let name = options.mail.shop_name.to_string();
         ShopDefaults { name, country: options.country, provider_rates: rates.collect() }

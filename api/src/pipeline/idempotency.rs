@@ -31,7 +31,10 @@ pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String
     };
     let key = first.as_bytes();
     if matches!(rule, KeyRule::Lenient | KeyRule::Stored) {
-        return Ok((!key.is_empty()).then(|| key.escape_ascii().to_string()));
+        if key.is_empty() {
+            return Ok(None);
+        }
+        return Ok(Some(key.escape_ascii().to_string()));
     }
     let visible = key.iter().all(u8::is_ascii_graphic);
     if sent.next().is_some() || !visible || !(1..=KEY_BYTES_MAX).contains(&key.len()) {

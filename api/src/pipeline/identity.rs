@@ -68,7 +68,7 @@ pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
         Bearer::Session(claim) => Some(claim.user),
         Bearer::ApiKey(claim) => {
             let key = app.node.read(|rows| rows.get::<ApiKey>(claim.id)).ok()??;
-            constant_time_eq(&key.secret, &claim.secret).then_some(key.owner)
+            if constant_time_eq(&key.secret, &claim.secret) { Some(key.owner) } else { None }
         }
     }
 }

@@ -223,7 +223,11 @@ fn request_id_of(headers: &HeaderMap) -> Option<HeaderValue> {
     let sent = headers.get(REQUEST_ID)?;
     let bytes = sent.as_bytes();
     let plain = bytes.iter().all(u8::is_ascii_graphic);
-    (plain && (1..=REQUEST_ID_BYTES_MAX).contains(&bytes.len())).then(|| sent.clone())
+    if plain && (1..=REQUEST_ID_BYTES_MAX).contains(&bytes.len()) {
+        Some(sent.clone())
+    } else {
+        None
+    }
 }
 
 /// Returns the `traceparent` header if it is well formed. Anything else may be personal data.
@@ -234,7 +238,11 @@ fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
         let is_hex = |part: &[u8]| part.len() == length && part.iter().all(u8::is_ascii_hexdigit);
         parts.next().is_some_and(is_hex)
     };
-    (has(2) && has(32) && has(16) && has(2) && parts.next().is_none()).then(|| sent.clone())
+    if has(2) && has(32) && has(16) && has(2) && parts.next().is_none() {
+        Some(sent.clone())
+    } else {
+        None
+    }
 }
 
 /// Admits a request: applies rate limits, authentication and load shedding, and validates its query

@@ -81,7 +81,10 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
         Priority::Purchase => shedder.queue_purchase().await,
         Priority::Watcher => shedder.queue_watcher().await,
     }
-    (!is_shed).then_some(priority)
+    if is_shed {
+        return None;
+    }
+    Some(priority)
 }
 
 /// Delays the request for a cached page under load, unless it has top priority. It is never
@@ -147,8 +150,10 @@ fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let id: SessionId = token.session().parse().ok()?;
     let session = app.node.read(|rows| rows.get::<Session>(id)).ok()??;
     // The previous token stays valid for a while.
-    let is_current = token.generation.saturating_add(1) >= session.generation;
-    Some(identity::in_session(app, session.user, id).ok().filter(|_| is_current)?.0)
+    if token.generation.saturating_add(1) < session.generation {
+        return None;
+    }
+    Some(identity::in_session(app, session.user, id).ok()?.0)
 }
 
 /// Returns the caller's load-shedding priority: `First` for staff and buyers with a current order,

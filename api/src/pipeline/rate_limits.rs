@@ -38,10 +38,12 @@ impl<'a> RateLimits<'a> {
         let limits = &app.limits;
         let budget = route.budget;
         self.address = peer.and_then(|it| app.options.limits.counted(it, headers, budget));
-        let Some(ip) = self.limited_address(budget).filter(|_| !budget.counts_account_first())
-        else {
+        let Some(ip) = self.limited_address(budget) else {
             return Ok(());
         };
+        if budget.counts_account_first() {
+            return Ok(());
+        }
         if let (Some(Priority::First(user)), Budget::PublicRead) = (visit, budget) {
             return self.enforce(limits.check_own_reads(budget, user));
         }
@@ -67,12 +69,14 @@ impl<'a> RateLimits<'a> {
     ) -> Result<(), Problem> {
         let limits = &app.limits;
         let budget = route.budget;
-        let caller = caller.filter(|_| self.address.is_some());
+        let caller = if self.address.is_some() { caller } else { None };
         self.enforce(caller.and_then(|caller| limits.check_account(budget, caller)))?;
-        let Some(ip) = self.limited_address(budget).filter(|_| budget.counts_account_first())
-        else {
+        let Some(ip) = self.limited_address(budget) else {
             return Ok(());
         };
+        if !budget.counts_account_first() {
+            return Ok(());
+        }
         let checked = match caller {
             Some(_) => limits.check_address(budget, ip),
             None => limits.check_stranger(budget, ip),

@@ -56,7 +56,7 @@ pub(super) fn protect() {
 pub(crate) fn holder(caller: Option<Caller>) -> Holder {
     let network = CURRENT.try_with(|it| it.network).ok();
     Holder {
-        network: network.filter(|_| !caller.is_some_and(Caller::is_staff)),
+        network: if caller.is_some_and(Caller::is_staff) { None } else { network },
         has_token: caller.is_some(),
     }
 }

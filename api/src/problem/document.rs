@@ -184,7 +184,8 @@ impl Serialize for Document<'_> {
         let code = inner.code.as_str();
         let Text { title, detail } = Text::of(inner.code, self.locale);
         // A handler's own detail exists only in English.
-        let own_detail = inner.detail.as_ref().filter(|_| self.locale.base() == Locale::ENGLISH);
+        let own_detail =
+            if self.locale.base() == Locale::ENGLISH { inner.detail.as_ref() } else { None };
         let detail = own_detail.unwrap_or(detail);
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("type", &format_args!("/docs/errors#{code}"))?;

@@ -235,7 +235,7 @@ fn sold_out(pool: PoolId, available: Option<u64>, waitlist: bool) -> Problem {
         PoolId::Product(id) => ("product_id", id.to_string(), "products"),
         PoolId::Sale(id) => ("sale_id", id.to_string(), "sales"),
     };
-    let url = waitlist.then(|| format!("/v1/{list}/{id}/waitlist-entries"));
+    let url = if waitlist { Some(format!("/v1/{list}/{id}/waitlist-entries")) } else { None };
     let problem = problem.member(name, id).member("waitlist_url", json!(url));
     match available {
         Some(available) => problem.member("available", json!(available)),

@@ -206,7 +206,9 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
     let about_a_field = is_unknown
         || message.starts_with("missing field")
         || message.starts_with("duplicate field");
-    if let Some(name) = message.split('`').nth(1).filter(|_| about_a_field) {
+    if let Some(name) = message.split('`').nth(1)
+        && about_a_field
+    {
         let name = name.replace('~', "~0").replace('/', "~1");
         if name != last || !is_unknown {
             pointer.push('/');
@@ -226,7 +228,7 @@ fn explain(pointer: &str, message: &str) -> FieldError {
         "u32" => Some(u32::MAX.into()),
         _ => None,
     };
-    let min = (max.is_some() || matches!(expected, "u64" | "usize")).then_some(0);
+    let min = if max.is_some() || matches!(expected, "u64" | "usize") { Some(0) } else { None };
     let expected = match expected.split(' ').next() {
         Some("struct" | "map") => "an object",
         _ if expected.starts_with("a sequence") => "a list",

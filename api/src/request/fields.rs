@@ -118,8 +118,11 @@ impl Fields {
     /// no error, because the command validates the text later.
     pub(crate) fn tidy(&mut self, pointer: &str, text: &str, multiline: bool) -> String {
         let trimmed = blank::trim(text);
-        let lines = (multiline && trimmed.contains('\r'))
-            .then(|| trimmed.replace("\r\n", "\n").replace('\r', "\n"));
+        let lines = if multiline && trimmed.contains('\r') {
+            Some(trimmed.replace("\r\n", "\n").replace('\r', "\n"))
+        } else {
+            None
+        };
         let trimmed = lines.as_deref().unwrap_or(trimmed);
         if multiline && trimmed.contains(|c| !is_allowed(c, true)) {
             // The check will refuse this text, and must report line numbers as they were sent.
@@ -261,7 +264,7 @@ impl Fields {
     /// `None`.
     pub(crate) fn currency(&mut self, pointer: &str, text: &str) -> Option<Currency> {
         let listed = currencies().any(|(code, _)| code == text);
-        let currency = Currency::new(text).filter(|_| listed);
+        let currency = if listed { Currency::new(text) } else { None };
         let detail = "must be a code of GET /v1/currencies, such as KRW";
         self.check(currency.is_some(), &format!("{pointer}/currency"), "invalid", detail);
         currency

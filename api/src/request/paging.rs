@@ -36,7 +36,10 @@ impl<I: KeyPart> Position for Cursor<I> {
 
     fn read(mut bytes: &[u8]) -> Option<Self> {
         let place = Self { ticket: Revision::take(&mut bytes)?, id: I::take(&mut bytes)? };
-        bytes.is_empty().then_some(place)
+        if !bytes.is_empty() {
+            return None;
+        }
+        Some(place)
     }
 }
 

@@ -60,7 +60,7 @@ fn jpeg_end(file: &[u8]) -> Option<()> {
     let mut rest = file.get(2..)?;
     while let [0xff, marker, high, low, ..] = *rest {
         if marker == START_OF_SCAN {
-            return rest.windows(2).any(|pair| pair == END_OF_IMAGE).then_some(());
+            return if rest.windows(2).any(|pair| pair == END_OF_IMAGE) { Some(()) } else { None };
         }
         let is_fill_byte = marker == 0xff;
         let length =
@@ -87,5 +87,8 @@ fn png_end(file: &[u8]) -> Option<()> {
 /// Returns `Some` if a WebP file is at least as long as its RIFF header says.
 fn webp_end(file: &[u8]) -> Option<()> {
     let (length, rest) = file.get(4..)?.split_first_chunk::<4>()?;
-    (usize::try_from(u32::from_le_bytes(*length)).ok()? <= rest.len()).then_some(())
+    if usize::try_from(u32::from_le_bytes(*length)).ok()? > rest.len() {
+        return None;
+    }
+    Some(())
 }

@@ -219,5 +219,8 @@ fn base_url(text: String, fields: &mut Fields) -> Option<String> {
     let url = fields.optional_url("/url", Some(text), URL_CHARS_MAX)?;
     let is_plain = !url.contains(['?', '#']);
     fields.check(is_plain, "/url", "invalid", "must have no query and no fragment");
-    (!fields.is_wrong("/url")).then(|| url.trim_end_matches('/').to_owned())
+    if fields.is_wrong("/url") {
+        return None;
+    }
+    Some(url.trim_end_matches('/').to_owned())
 }

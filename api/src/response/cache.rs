@@ -87,7 +87,10 @@ impl ResponseCache {
             slot.as_ref().filter(|entry| entry.revision == revision)?;
         let is_same = key == CacheKey { operation, path_id, query, is_typed: *is_typed }
             && valid.contains(&now);
-        is_same.then(|| response.to_response())
+        if !is_same {
+            return None;
+        }
+        Some(response.to_response())
     }
 
     /// Caches a response that was built at `revision` and `time`, unless it is too large, and

@@ -75,11 +75,15 @@ fn find_defect(text: &str, scheme: &str, host: &str) -> Option<&'static str> {
     if host.starts_with('[') {
         let address = host.trim_matches(['[', ']']).parse::<std::net::Ipv6Addr>();
         let is_shortest = address.is_ok_and(|address| format!("[{address}]") == host);
-        return (!is_shortest).then_some("browsers send an IPv6 address in its shortest form");
+        return if !is_shortest {
+            Some("browsers send an IPv6 address in its shortest form")
+        } else {
+            None
+        };
     }
     let labels: Vec<&str> = host.trim_end_matches('.').split('.').collect();
     let Some(wildcard) = labels.iter().position(|label| *label == "*") else {
-        return (!labels.iter().all(|label| is_label(label))).then_some(NO_NAME);
+        return if !labels.iter().all(|label| is_label(label)) { Some(NO_NAME) } else { None };
     };
     let before = &labels[..wildcard];
     let after = &labels[wildcard + 1..];

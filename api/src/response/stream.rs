@@ -108,12 +108,12 @@ impl Streams {
         let is_staff = caller.is_some_and(Caller::is_staff);
         let mut limits = Vec::new();
         if let Some(ClientAddress { ip, is_shared }) = address {
-            let own = (!is_shared).then(|| network(ip));
+            let own = if !is_shared { Some(network(ip)) } else { None };
             limits.extend(match caller {
                 Some(caller) => Some((Client::Account(caller.id), ACCOUNT_MAX)),
                 None => own.map(|own| (Client::Anonymous(own), ADDRESS_MAX)),
             });
-            let watcher = own.filter(|_| !is_staff);
+            let watcher = if !is_staff { own } else { None };
             limits.extend(watcher.map(|own| (Client::Address(own), self.address_max)));
             let wider = watcher.and_then(key::Client::network_of);
             limits.extend(wider.map(|wider| (Client::Network(wider), self.network_max)));

@@ -73,7 +73,7 @@ struct Stamps {
 impl Stamps {
     fn of(user: &User) -> Self {
         let at = |stamp: firstcome_domain::Stamp| {
-            (user.row.version > 0).then(|| rfc3339::format(stamp.now))
+            if user.row.version > 0 { Some(rfc3339::format(stamp.now)) } else { None }
         };
         Self { created_at: at(user.row.created), updated_at: at(user.row.updated) }
     }

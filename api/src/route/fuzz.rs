@@ -53,7 +53,10 @@ pub fn refresh_token(session: &str, generation: u32) -> String {
 /// if it is invalid.
 pub fn read_refresh_token(text: &str) -> Option<(String, u32)> {
     let token = RefreshToken::parse(text)?;
-    token.verify(keys::mac(&[7; 32])).then(|| (token.session(), token.generation))
+    if !token.verify(keys::mac(&[7; 32])) {
+        return None;
+    }
+    Some((token.session(), token.generation))
 }
 
 /// Formats an API key as clients send it, from its id and secret.

@@ -134,7 +134,7 @@ async fn accept_all(
                             let slots = Arc::clone(&slots);
                             tokio::spawn(async move {
                                 slots.wait_for_turn(peer).await;
-                                let peer = slots.is_public().then_some(peer);
+                                let peer = if slots.is_public() { Some(peer) } else { None };
                                 connection::serve(stream, peer, slot, gate, stopping).await;
                             });
                         }

@@ -61,8 +61,11 @@ impl StartupGate {
 
     /// Configures this gate with the API port's idle timeout and proxy detection.
     pub(crate) fn of_api(self, options: &ApiOptions) -> Self {
-        let local_proxies =
-            options.limits.detect_proxies.then(|| Arc::clone(&options.local_proxies));
+        let local_proxies = if options.limits.detect_proxies {
+            Some(Arc::clone(&options.local_proxies))
+        } else {
+            None
+        };
         Self { idle_timeout: options.idle_timeout, local_proxies, ..self }
     }
 

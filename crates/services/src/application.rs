@@ -82,7 +82,10 @@ impl Application for Shop {
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         let action = Action::FeatureLevelRaise(raise);
         let is_new = rows.get::<Keyring>(()).is_none();
-        is_new.then_some(Command::new(actor, action))
+        if !is_new {
+            return None;
+        }
+        Some(Command::new(actor, action))
     }
 
     /// Returns whether the cluster has no active admin.
@@ -91,13 +94,13 @@ impl Application for Shop {
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {
-        restore::next_timer(rows).is_some_and(|at| at <= now).then_some(TICK)
+        if restore::next_timer(rows).is_some_and(|at| at <= now) { Some(TICK) } else { None }
     }
 
     /// Returns a tick command if expired receipts, events, sessions or similar rows are due for
     /// removal.
     fn housekeeping(&self, rows: &ReadView, now: Millis) -> Option<Command> {
-        (retention::is_due(rows, now) || expiry::is_due(rows, now)).then_some(TICK)
+        if retention::is_due(rows, now) || expiry::is_due(rows, now) { Some(TICK) } else { None }
     }
 
     fn ahead_ms(&self, rows: &ReadView) -> i64 {
@@ -130,7 +133,10 @@ impl Application for Shop {
         let length_ms = now.get().saturating_sub(since.get());
         let matters = length_ms > rows.settings().outage_grace_min_ms && lazy::has_holds(rows);
         let action = Action::OutageEnd(OutageEnd { since });
-        matters.then_some(Command::by_node(action))
+        if !matters {
+            return None;
+        }
+        Some(Command::by_node(action))
     }
 
     fn is_unfinished(&self, outcome: &Outcome) -> bool {

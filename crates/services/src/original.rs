@@ -67,7 +67,7 @@ async fn search(node: &Node, keyring: &KeyLoader, site: &Site) -> Option<String>
     let ask = async |ip| {
         let response = get_at(&url, SocketAddr::new(ip, parsed.port())).await?;
         let body: ServingProofBody = serde_json::from_str(response.body()).ok()?;
-        (body.proof? == expected).then(|| format!("{} ({ip})", parsed.host()))
+        if body.proof? == expected { Some(format!("{} ({ip})", parsed.host())) } else { None }
     };
     let addresses = addresses_of(parsed.host(), &[]).await;
     let mut answers: FuturesUnordered<_> = addresses.into_iter().map(ask).collect();

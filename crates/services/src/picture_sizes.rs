@@ -48,8 +48,11 @@ pub async fn make_picture_sizes(node: Node) {
         let first = (from, ImageId::new(0));
         let last = (Revision::new(u64::MAX), ImageId::new(u128::MAX));
         let may_work = || node.is_leader() && node.level().has(Feature::PictureSizes);
-        let batch =
-            may_work().then(|| node.read(|rows| rows.scan::<ImagesByTicket>(first, last, BATCH)));
+        let batch = if may_work() {
+            Some(node.read(|rows| rows.scan::<ImagesByTicket>(first, last, BATCH)))
+        } else {
+            None
+        };
         let batch = batch.and_then(Result::ok).unwrap_or_default();
         if batch.is_empty() {
             node.pause(PERIOD, |rows| {
@@ -72,7 +75,7 @@ pub async fn make_picture_sizes(node: Node) {
 /// Returns `true` if nothing is left to do, and `false` if the picture must be checked again later.
 async fn resize_if_due(node: &Node, id: ImageId) -> bool {
     let read = node.read(|rows| {
-        let image = rows.get::<Image>(id).filter(|_| full_sizes(rows, id) == 0);
+        let image = if full_sizes(rows, id) == 0 { rows.get::<Image>(id) } else { None };
         image.map(|image| (image, rows.get::<ImageSizes>(id)))
     });
     match read {

@@ -49,8 +49,11 @@ pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
             per_day: mailer.notices_per_day(),
             gap: mailer.bulk_gap().max(PAUSE_PER_MAIL),
         };
-        let planned =
-            node.runs_effects().then(|| node.read(|rows| plan(rows, node.log_time(), limits)));
+        let planned = if node.runs_effects() {
+            Some(node.read(|rows| plan(rows, node.log_time(), limits)))
+        } else {
+            None
+        };
         let (ready, warning) = planned.and_then(Result::ok).unwrap_or_default();
         node.set_condition(REMINDERS_LATE, warning);
         // The earliest opening goes first, and gets whatever the daily limit has left.

@@ -309,7 +309,7 @@ pub(super) fn amount(cell: &str) -> Option<u64> {
     let (whole, cents) =
         number.rsplit_once(['.', ',']).filter(|it| it.1.len() != 3).unwrap_or((number, ""));
     let digits = format!("{whole}{cents:0<2.2}").replace(|c: char| !c.is_ascii_digit(), "");
-    digits.parse().ok().filter(|_| is_number && !number.is_empty())
+    if is_number && !number.is_empty() { digits.parse().ok() } else { None }
 }
 
 pub(super) fn pointer(line: &Line, column: &str) -> String {
@@ -353,5 +353,8 @@ fn units_mark(table: &Table, origin: Origin) -> Option<char> {
     if found.is_empty() && origin != Origin::Own {
         found = marks(&["price", "regular_price", "sale_price"]);
     }
-    found.first().copied().filter(|_| found.len() == 1)
+    if found.len() != 1 {
+        return None;
+    }
+    found.first().copied()
 }

@@ -251,7 +251,11 @@ impl Column {
             Topic::Harmless => None,
             Topic::Hides => said.unwrap_or(hides != Some(false)).then_some(Note::MayHide),
             Topic::Shows => {
-                (!said.unwrap_or(hides == Some(false) || is_date)).then_some(Note::MayHide)
+                if !said.unwrap_or(hides == Some(false) || is_date) {
+                    Some(Note::MayHide)
+                } else {
+                    None
+                }
             }
             Topic::ListPrice if price > 0 => other.map(|_| Note::OtherPrice),
             Topic::Price | Topic::ListPrice => other.map(|_| Note::MayPrice),
@@ -267,7 +271,7 @@ impl Column {
             }
             Topic::Unknown => {
                 let is_choice = self.tells_apart && cell.chars().count() <= WORD_CHARS_MAX;
-                (is_choice || has_options(&word)).then_some(Note::MayVary)
+                if is_choice || has_options(&word) { Some(Note::MayVary) } else { None }
             }
         }
     }

@@ -33,7 +33,8 @@ pub(super) fn decide(
     publish: Publish,
     report: &mut Report,
 ) -> bool {
-    let in_file = family.head.flags.get("draft").copied().filter(|_| !family.has_unclear_status);
+    let in_file =
+        if !family.has_unclear_status { family.head.flags.get("draft").copied() } else { None };
     let has_doubts = !family.doubts.is_empty() || family.has_unclear_status;
     let (Target::Named(stored) | Target::Repeated(stored)) = target else {
         let publishes = publish.is_requested && has_doubts && in_file != Some(true);

@@ -22,6 +22,7 @@ mod visibility;
 mod woocommerce;
 mod work;
 
+use firstcome_domain::Feature;
 use firstcome_domain::View as _;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::version::Level;
@@ -94,16 +95,17 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
                 // Level 1 has no drafts, and our own export has nothing to doubt.
-                if rows.level() >= Level::SECOND && !is_export {
+                if rows.level().has(Feature::ProductDetails) && !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }
                 families
             }
         };
-        if rows.level() >= Level::SECOND && (table.layout >= SHOPIFY || !has_our_titles) {
+        if rows.level().has(Feature::ProductDetails) && (table.layout >= SHOPIFY || !has_our_titles)
+        {
             doubts::mark_dated_prices(&table, &mut families);
         }
-        if rows.level() >= Level::SECOND && table.layout >= SHOPIFY {
+        if rows.level().has(Feature::ProductDetails) && table.layout >= SHOPIFY {
             doubts::mark_unavailable(&table, &mut families);
             doubts::mark_free(&table, &mut families);
         }

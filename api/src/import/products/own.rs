@@ -42,7 +42,7 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
         let is_variant = ["options", "option1_value"].iter().any(|it| line.filled(it).is_some());
         let is_alone =
             ["name", "product_id", "parent_id"].iter().any(|it| line.filled(it).is_some());
-        let above = named.filter(|_| is_variant && !is_alone);
+        let above = if is_variant && !is_alone { named } else { None };
         named = above.or_else(|| line.filled("name").map(|_| line));
         let is_parent = table.lines.get(at + 1).is_some_and(|next| lists_options_of(line, next));
         let read = |reader: &mut Reader<'_>| {
@@ -247,10 +247,11 @@ fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>)
     for (name, value) in OPTION_COLUMNS {
         check_one_value(line, value, reader);
         // If a column such as "Size" is mapped to an option's value, its title is the option's name.
-        let title = table
-            .header
-            .title(value)
-            .filter(|_| reader.origin == Origin::Mapped && !line.has(name));
+        let title = if reader.origin == Origin::Mapped && !line.has(name) {
+            table.header.title(value)
+        } else {
+            None
+        };
         match (line.filled(name).or_else(|| named.filled(name)).or(title), line.filled(value)) {
             (Some(name), Some(value)) => pairs.push((name.to_owned(), value.to_owned())),
             (None, Some(_)) => reader.wrong(line, name, "required", "must name the option: Size"),

@@ -52,7 +52,7 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
     let keeps_prices = matches!(target, Target::Named(_))
         && !is_repeat
         && drafts::drop_dated_prices(&mut family, planner.report);
-    let lowest_price = family.lowest_price().filter(|_| !keeps_prices);
+    let lowest_price = if !keeps_prices { family.lowest_price() } else { None };
     let target = match target {
         // Staff correct their drafts before they publish them. The same lines must not undo that.
         Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),
@@ -87,7 +87,9 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
             planner.update(head, &product, keeps_edits)
         }
     };
-    if let Some(parent) = parent.filter(|_| has_variants) {
+    if let Some(parent) = parent
+        && has_variants
+    {
         variants::plan(planner, &family, &parent, keeps_edits);
     }
 }

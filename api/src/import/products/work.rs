@@ -51,7 +51,11 @@ impl Step for Work {
             Task::Update(id, entry) => {
                 let update = |product: &Product| {
                     let changes = changes::of(entry, product);
-                    (!changes.columns.is_empty()).then_some(Action::ProductUpdate(changes.update))
+                    if !changes.columns.is_empty() {
+                        Some(Action::ProductUpdate(changes.update))
+                    } else {
+                        None
+                    }
                 };
                 change(call, *id, update).await
             }
@@ -59,8 +63,11 @@ impl Step for Work {
                 let set = |product: &Product| {
                     let command =
                         ProductSetStatus { id, if_version: product.row.version, discontinued };
-                    (product.discontinued != discontinued)
-                        .then_some(Action::ProductSetStatus(command))
+                    if product.discontinued != discontinued {
+                        Some(Action::ProductSetStatus(command))
+                    } else {
+                        None
+                    }
                 };
                 change(call, id, set).await
             }

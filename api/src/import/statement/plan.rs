@@ -145,7 +145,11 @@ impl<'r> Planner<'r> {
             // A text has no colon, so it never equals a gist.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
-            let gist = (!source.is_empty()).then(|| digest(credit, &format!("from:{source}")));
+            let gist = if !source.is_empty() {
+                Some(digest(credit, &format!("from:{source}")))
+            } else {
+                None
+            };
             all.push(Digests { line: digest(credit, &letters_of(&words)), gist });
         }
         all
@@ -383,5 +387,8 @@ fn reference(line: &StatementLineBody) -> Option<String> {
     let kept: String =
         whole.nfc().filter(|c| !blank::is_invisible(*c)).take(NOTE_CHARS_MAX).collect();
     let kept = blank::trim(&kept);
-    is_text(kept, NOTE_CHARS_MAX, false).then(|| kept.to_owned())
+    if !is_text(kept, NOTE_CHARS_MAX, false) {
+        return None;
+    }
+    Some(kept.to_owned())
 }

@@ -173,7 +173,11 @@ impl Slots {
     fn counted(&self, peer: IpAddr) -> Option<IpAddr> {
         let (_, limits) = self.per_client.as_ref()?;
         let peer = peer.to_canonical();
-        (!limits.trusts(peer) && (limits.loopback || !peer.is_loopback())).then_some(peer)
+        if !limits.trusts(peer) && (limits.loopback || !peer.is_loopback()) {
+            Some(peer)
+        } else {
+            None
+        }
     }
 
     /// Returns the maximum number of connections for a client. A single address gets the configured

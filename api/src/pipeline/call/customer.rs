@@ -2,6 +2,7 @@
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
+use firstcome_domain::Feature;
 use firstcome_domain::command::NewCustomer;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
@@ -30,7 +31,8 @@ impl Customer {
         let caller = call.caller()?;
         let token = || bearer::sent(&call.headers).ok().flatten();
         let name = || call.app.options.issuers.name_in(token()?);
-        Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
+        let name = if caller.is_new { name() } else { None };
+        Ok(Self { id: caller.id, name })
     }
 
     /// Identifies the customer that a request acts for: either by the user `id` sent in `field`, or
@@ -87,8 +89,12 @@ impl Call {
     /// Returns the country code of a validated address, which is the only part that the domain
     /// rules see unencrypted. Returns `None` if it has no country, or below feature level 2.
     pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
-        let is_kept = self.app.node.read(View::level).is_ok_and(|level| level >= Level::SECOND);
-        address.country.as_deref().filter(|_| is_kept).and_then(CountryCode::new)
+        let is_kept =
+            self.app.node.read(View::level).is_ok_and(|level| level.has(Feature::ShopProfile));
+        if !is_kept {
+            return None;
+        }
+        CountryCode::new(address.country.as_deref()?)
     }
 
     /// Returns the key that decrypts a user's personal data, or `None` if they have none. A local
@@ -106,7 +112,7 @@ impl Call {
         let keys = &self.app.keys;
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         let known = DataKey::of(keys, user.as_deref())?;
-        let name = name.filter(|_| user.is_none_or(|user| user.external.is_none()));
+        let name = if user.is_none_or(|user| user.external.is_none()) { name } else { None };
         let is_known = known.is_some() && name.is_none();
         let key = known.map_or_else(|| DataKey::draw(keys, id), Ok)?;
         if !is_known {

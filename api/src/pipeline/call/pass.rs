@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use firstcome_domain::Feature;
 use firstcome_domain::access_code::AccessCode;
 use firstcome_domain::kernel::identity::{Digest, Pass};
 use firstcome_domain::kernel::version::Level;
@@ -24,7 +25,7 @@ impl Call {
     /// Fails after too many wrong codes.
     pub(crate) fn pass_of(&self, customer: UserId, code: Option<&str>) -> Result<Pass, Problem> {
         let caller = self.caller()?;
-        let claim = caller.claim.filter(|_| caller.id == customer);
+        let claim = if caller.id == customer { caller.claim } else { None };
         if claim.is_none() && code.is_none() {
             return Ok(Pass::default());
         }
@@ -36,8 +37,8 @@ impl Call {
         }
         // The client did not choose to send the claim, so it must not fail an order before the
         // upgrade is finalized.
-        let is_kept = self.app.node.read(View::level)? >= Level::SECOND;
-        let claim = claim.filter(|_| is_kept).map(|claim| claim.digest(keys));
+        let is_kept = self.app.node.read(View::level)?.has(Feature::Admission);
+        let claim = if is_kept { claim.map(|claim| claim.digest(keys)) } else { None };
         Ok(Pass { access_code, claim })
     }
 

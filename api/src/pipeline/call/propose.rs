@@ -215,7 +215,10 @@ impl Call {
         let reply = self.app.propose(command.clone()).await?;
         let was_stale = reply.replayed
             && matches!(reply.outcome, Outcome::Refused(Refusal::VersionMismatch { .. }));
-        let Some(receipt) = command.receipt.as_mut().filter(|_| was_stale) else {
+        if !was_stale {
+            return Ok(reply);
+        }
+        let Some(receipt) = command.receipt.as_mut() else {
             return Ok(reply);
         };
         let version = self.if_match_sent()?.unwrap_or(u64::MAX);

@@ -42,7 +42,8 @@ impl Call {
         let query = &self.query;
         let is_staff = self.caller.is_some_and(Caller::sees_hidden);
         let is_typed = self.accepts_typed;
-        let key = (!is_staff).then_some(CacheKey { operation, path_id, query, is_typed });
+        let key =
+            if !is_staff { Some(CacheKey { operation, path_id, query, is_typed }) } else { None };
         let cache = &self.app.responses;
         let now = self.now();
         if let Some(kept) =

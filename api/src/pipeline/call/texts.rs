@@ -39,9 +39,12 @@ impl Call {
             (rows.level(), buyer, user, require_no_repeat(rows, command))
         });
         let (level, buyer, user, is_new) = read.await?.value;
-        let Some(plain) = text.readable().filter(|_| level.has(Feature::SealedTexts)) else {
+        let Some(plain) = text.readable() else {
             return Ok(sealed);
         };
+        if !level.has(Feature::SealedTexts) {
+            return Ok(sealed);
+        }
         is_new.map_err(|refusal| Problem::refused(&refusal, self.app.node.applied(), true))?;
 
         let is_erased = user.is_some_and(|user| user.status == UserStatus::Erased);

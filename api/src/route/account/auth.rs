@@ -127,7 +127,8 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let (_, email) = read_email(&call, &email).await?;
     let work = async {
         // Anything but six digits cannot be the code, so it needs no log entry.
-        let code = OneTimeCode::parse(&code, 6).filter(|_| !seeded::is_used_up_here(email));
+        let code =
+            if !seeded::is_used_up_here(email) { OneTimeCode::parse(&code, 6) } else { None };
         let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
         let mac = CodeScope::sign_up(email).typed_mac(&call, &code).await?;
         let token = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
@@ -285,7 +286,7 @@ async fn confirm_reset(call: Call) -> Result<ApiResponse, Problem> {
         let user = rows.get::<User>(id)?;
         let email = user.account.as_ref()?.email_index;
         let link = TypedCode::of(CodePurpose::PasswordReset, email, secret);
-        link.is_right(rows, call.now()).then_some(user)
+        if link.is_right(rows, call.now()) { Some(user) } else { None }
     });
     let user = read.await?.value.ok_or_else(invalid)?;
     let opened = UnlockedAccount::of(&call.app.keys, &user)?.ok_or_else(invalid)?;

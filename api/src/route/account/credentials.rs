@@ -1,6 +1,7 @@
 //! Checks what a person types to sign up, to log in or to change a password.
 
 use firstcome_api_types::password::Password;
+use firstcome_domain::Feature;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::kernel::identity::Digest;
@@ -190,7 +191,7 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
 /// Returns the keyed hash of the mailbox behind a new account's e-mail address. Returns `None` at
 /// feature level 1, which cannot store it; the leader fills it in after the upgrade.
 pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
-    let is_kept = call.app.node.read(View::level)? >= Level::SECOND;
+    let is_kept = call.app.node.read(View::level)?.has(Feature::Admission);
     let ring = call.ring()?;
     Ok(is_kept.then(|| account::mailbox(&ring.own, email)))
 }

@@ -68,7 +68,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let has_password = !is_user || body.current_password.is_some();
     fields.check(has_password, "/current_password", "required", "must be your password");
     fields.finish()?;
-    if let Some(password) = body.current_password.filter(|_| is_user) {
+    if let Some(password) = body.current_password
+        && is_user
+    {
         require_password(&call, password).await?;
     }
     let id = ApiKeyId::new(Uuid::now_v7().as_u128());

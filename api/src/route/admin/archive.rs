@@ -74,8 +74,11 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::new(Code::NotFound).detail(detail).at(live.revision));
     };
     let order = call.opened(&order)?;
-    let payment =
-        call.caller()?.may(Permission::PaymentsRead).then(|| PaymentDetailsBody::of(&order));
+    let payment = if call.caller()?.may(Permission::PaymentsRead) {
+        Some(PaymentDetailsBody::of(&order))
+    } else {
+        None
+    };
     let body = ArchivedOrderBody {
         object: "archived_order".into(),
         file,

@@ -313,8 +313,11 @@ async fn order_file(
             });
             let (orders, next) = read.map_err(|problem| cut_off(&problem))?.value;
             for (order, customer) in orders {
-                let customer =
-                    with_addresses.then(|| customer_of(call, &order, customer.as_deref()));
+                let customer = if with_addresses {
+                    Some(customer_of(call, &order, customer.as_deref()))
+                } else {
+                    None
+                };
                 let customer = customer.transpose().map_err(|problem| cut_off(&problem))?;
                 let order = call.opened(&order).map_err(|problem| cut_off(&problem))?;
                 for cells in lines(&order, customer.as_ref()) {
@@ -335,7 +338,8 @@ fn audit_entry(call: &Call, search: OrderSearch) -> Result<AddressExport, Proble
     }
     // Record only the customer's id: their external name is personal data.
     let customer = search.filter.customer.map(|id| ("customer_id", id.to_string()));
-    let nobody = search.is_unknown_email.then(|| ("customer_id", "none".to_owned()));
+    let nobody =
+        if search.is_unknown_email { Some(("customer_id", "none".to_owned())) } else { None };
     let number = search.number.map(|number| ("number", number.to_string()));
     let named = [
         "status",

@@ -192,7 +192,7 @@ async fn sealed_with<R: Declared>(
         let sealed = rows.iter().filter_map(|row| look(row).0);
         let sealed = sealed.filter(|sealed| sealed.master_version() == Some(number)).count();
         count += u64::try_from(sealed).unwrap_or(u64::MAX);
-        let last = rows.last().filter(|_| rows.len() == STEP);
+        let last = if rows.len() == STEP { rows.last() } else { None };
         from = last.and_then(|row| look(row).1);
         tokio::task::yield_now().await;
     }
@@ -211,9 +211,12 @@ async fn users_with(call: &Call, number: u32) -> Result<u64, Problem> {
         let read = |rows: &ReadView| rows.scan::<UsersByMaster>(first, last, INDEX_STEP);
         let found = call.app.node.read(read)?;
         count += u64::try_from(found.len()).unwrap_or(u64::MAX);
-        let Some((_, user)) = found.last().filter(|_| found.len() == INDEX_STEP) else {
+        let Some((_, user)) = found.last() else {
             return Ok(count);
         };
+        if found.len() != INDEX_STEP {
+            return Ok(count);
+        }
         first = (number, UserId::new(user.get().saturating_add(1)));
         tokio::task::yield_now().await;
     }

@@ -103,7 +103,11 @@ async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     let Read { value: zone, revision } = call.read(zone_of).await?;
     let first = match call.query.get("month") {
         Some(month) => {
-            format!("{month}-01").parse().ok().filter(|_| month.len() == "2026-12".len())
+            if month.len() == "2026-12".len() {
+                format!("{month}-01").parse().ok()
+            } else {
+                None
+            }
         }
         None => day_in(&zone, call.now()).map(Date::first_of_month),
     };

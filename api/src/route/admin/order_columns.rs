@@ -166,8 +166,10 @@ pub(super) fn parcel(order: &Order, customer: &OrderCustomerBody) -> Option<Vec<
         optional(order.ships_from().map(rfc3339::format_date)),
         optional(customer.email.as_ref()),
     ];
-    (!items.is_empty())
-        .then(|| [name_of(order)].into_iter().chain(address_cells(address)).chain(rest).collect())
+    if items.is_empty() {
+        return None;
+    }
+    Some([name_of(order)].into_iter().chain(address_cells(address)).chain(rest).collect())
 }
 
 /// The layout of one export.

@@ -146,7 +146,10 @@ impl OrderSearch {
         let has_parcels = self.filter.has_parcel != Some(false)
             && self.filter.is_reservation != Some(true)
             && !self.is_unknown_email;
-        has_parcels.then(|| LabelScope {
+        if !has_parcels {
+            return None;
+        }
+        Some(LabelScope {
             pool,
             product,
             customer,

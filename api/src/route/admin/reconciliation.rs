@@ -41,7 +41,10 @@ routes! {
 /// `None` for any other format.
 fn day_of(text: &str) -> Option<u32> {
     let day = rfc3339::parse(&format!("{text}T00:00:00Z")).map(Reconciliation::day_of)?;
-    (day_text(day) == text).then_some(day)
+    if day_text(day) != text {
+        return None;
+    }
+    Some(day)
 }
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {

@@ -63,7 +63,7 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
         amount,
         received_at: received_at.map(|text| fields.instant("/received_at", &text)),
         reference: fields.tidy_if_any("/reference", reference, false).map(Into::into),
-        reinstate_as: reinstate.then(fresh_id),
+        reinstate_as: if reinstate { Some(fresh_id()) } else { None },
         extra: SupplyExtra { from_other_sale },
     };
     fields.finish_with(command.check(), "amount received_at reference")?;

@@ -142,7 +142,9 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::field("/name", "invalid", why));
     }
     let probe = Box::pin(site.probe(node, &name)).await;
-    if let Some(problem) = probe.challenge_problem().filter(|_| is_new && !force)
+    if let Some(problem) = probe.challenge_problem()
+        && is_new
+        && !force
         && !is_local_probe_failure(&call, &names, &probe).await
     {
         return Err(rejected(format!(
@@ -184,8 +186,9 @@ async fn promote(call: Call) -> Result<ApiResponse, Problem> {
     let probe = Box::pin(options.site.probe(&call.app.node, name)).await;
     let is_reached = probe.addresses.iter().any(|it| it.http == names::Reply::Shop)
         || probe.is_inconclusive(&names, call.app.node.id());
-    if let Some(problem) =
-        probe.challenge_problem().filter(|_| !is_reached && !is_first(&names, name))
+    if let Some(problem) = probe.challenge_problem()
+        && !is_reached
+        && !is_first(&names, name)
     {
         return Err(rejected(format!(
             "{name} does not lead to this shop, so the address stays: {problem}"
@@ -195,8 +198,11 @@ async fn promote(call: Call) -> Result<ApiResponse, Problem> {
     let reset_url = options.mail.reset_url.to_string();
     let is_ours =
         |it: &ListedName| reset_url.starts_with(&format!("{}/", options.site.url_of(&it.name)));
-    let default_url =
-        (reset_url.is_empty() || names.all.iter().any(is_ours)).then(|| options.site.url_of(name));
+    let default_url = if reset_url.is_empty() || names.all.iter().any(is_ours) {
+        Some(options.site.url_of(name))
+    } else {
+        None
+    };
     let reply = change(&call, ChangeKind::Use, name, default_url).await?;
     respond(&call, &probe, &reply)
 }

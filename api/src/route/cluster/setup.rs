@@ -2,6 +2,7 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
+use firstcome_domain::Feature;
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Role, UserId, View as _};
@@ -81,7 +82,8 @@ async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     else {
         return Ok(());
     };
-    let read = call.read_applied(|rows| (rows.level() >= Level::SECOND).then(|| rows.shop()))?;
+    let read =
+        call.read_applied(|rows| (rows.level().has(Feature::ShopProfile)).then(|| rows.shop()))?;
     let Some(shop) = read.value.filter(|shop| shop.profile.url.is_none()) else { return Ok(()) };
     let mut update = ShopUpdate { if_version: shop.row.version, profile: shop.profile.clone() };
     update.profile.url = Some(url);

@@ -57,7 +57,9 @@ async fn alarm_free(call: Call) -> Result<ApiResponse, Problem> {
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
     // Hide metrics from the public, as the proxy configurations do. Other members still need them
     // for their consoles.
-    if let Some(client) = call.address.filter(|_| call.app.options.serves_browsers) {
+    if let Some(client) = call.address
+        && call.app.options.serves_browsers
+    {
         let members = call.app.node.cluster(true).await?.members;
         let mut addresses = members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok());
         if !addresses.any(|it| it.ip() == client.ip.to_canonical()) {

@@ -329,7 +329,8 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
         let mut shown = sale_body(view, &sale, time, staff).ok_or_else(|| missing("sale"))?;
-        shown.warnings = staff.then(|| warnings::bodies(&advice::warnings(view, &sale)));
+        shown.warnings =
+            if staff { Some(warnings::bodies(&advice::warnings(view, &sale))) } else { None };
         let response = call.typed(shown)?;
         Ok(response.tagged(sale.row.version).polled(sale.opens_at, 0))
     })

@@ -104,7 +104,10 @@ async fn set(
 async fn discard_outdated_payment(call: &Call, order: &Order) -> Option<Arc<Order>> {
     let provider = Provider::Stripe;
     let has_address = call.app.options.payments.stripe_methods() == StripeMethods::Automatic;
-    let reference = order.unused_reference(provider).filter(|_| has_address)?.to_owned();
+    if !has_address {
+        return None;
+    }
+    let reference = order.unused_reference(provider)?.to_owned();
     let report = ProviderReport::Outdated { reference };
     let action = Action::PaymentReport(PaymentReport { order: order.id, provider, report });
     let reply = call.app.propose(Command::by_node(action)).await.ok()?;

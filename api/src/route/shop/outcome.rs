@@ -55,7 +55,7 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
         quantity: (*quantity).into(),
         fate: fate.as_str().into(),
     });
-    let next = (wanted.end < outcome.body.reached).then_some(u64::from(wanted.end));
+    let next = if wanted.end < outcome.body.reached { Some(u64::from(wanted.end)) } else { None };
     let page = PlacesBody {
         object: "list".into(),
         data: data.collect(),
@@ -70,7 +70,7 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
         let draw = draw_of(view, &sale)?;
-        let row = view.get::<DrawReport>(sale.id).filter(|_| draw.randomness.is_some());
+        let row = if draw.randomness.is_some() { view.get::<DrawReport>(sale.id) } else { None };
         let row = row.ok_or_else(|| {
             let detail = "It has not been drawn, or was drawn before the shop kept outcomes.";
             Problem::new(Code::NotFound).detail(detail)

@@ -76,7 +76,10 @@ fn select_command(body: NewPayment, call: &Call, order: OrderId) -> Result<Payme
     let detail = "must be an available provider of /v1/payment-methods";
     fields.check(offered.is_some(), "/provider", code, detail);
     let is_sandbox = provider == Some(Provider::Sandbox);
-    let token = body.token.or_else(|| is_sandbox.then(|| "ok".to_owned()));
+    let mut token = body.token;
+    if is_sandbox && token.is_none() {
+        token = Some("ok".to_owned());
+    }
     let token_is_known = token.as_deref().is_none_or(|token| TOKENS.contains(&token));
     if is_sandbox {
         fields.check(token_is_known, "/token", "invalid", "must be a token of the sandbox");
@@ -254,8 +257,10 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
 /// decrypted.
 fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Problem> {
     let Some(external) = &order.payment.extra.external else { return Ok(None) };
-    let paying = external.links.iter().find(|it| it.phase.pays());
-    let link = paying.or_else(|| external.links.last().filter(|_| external.is_on_hold()));
+    let mut link = external.links.iter().find(|it| it.phase.pays());
+    if link.is_none() && external.is_on_hold() {
+        link = external.links.last();
+    }
     let Some(sealed) = link.and_then(|it| it.url.as_ref()) else { return Ok(None) };
     // The link was sealed for the order that it was made for.
     let payment = PaymentId::new(external.origin.unwrap_or(order.id).get());

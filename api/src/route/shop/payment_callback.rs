@@ -81,8 +81,11 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
     if order.is_external() || provider == Provider::External {
         // The external shop takes the money itself, so its callback only triggers a lookup.
         let is_its_own = order.is_external() && provider == Provider::External;
-        return is_its_own
-            .then_some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }));
+        return if is_its_own {
+            Some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }))
+        } else {
+            None
+        };
     }
     if event.claim == Claim::Canceled
         && order.unused_reference(provider) == Some(&event.name)
@@ -95,10 +98,13 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
     if !event.claim.is_new(&order, provider, &event.name) {
         return None;
     }
-    if rows.level() < Level::SECOND {
+    if !rows.level().has(Feature::ProviderReports) {
         let is_wanted = !payment.has_news && event.claim != Claim::Authorized;
-        return is_wanted
-            .then_some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }));
+        return if is_wanted {
+            Some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }))
+        } else {
+            None
+        };
     }
     // After a decline, the callback may be an old one, which would use up an attempt.
     let report = if event.claim == Claim::Authorized && payment.attempt == 0 {

@@ -45,7 +45,10 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         call.read_applied(|rows| Provider::ALL.map(|it| refuses_account(rows, it, now)))?.value;
     let shown = |(provider, is_refusing): (Provider, bool)| {
         let is_offered = payments.offers(provider);
-        let refusal = total.filter(|_| is_offered).and_then(|it| payments.refusal(provider, it));
+        let refusal = match total {
+            Some(total) if is_offered => payments.refusal(provider, total),
+            _ => None,
+        };
         MethodBody {
             object: "payment_method".into(),
             provider: provider.as_str().into(),

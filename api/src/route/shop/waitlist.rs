@@ -7,6 +7,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
+use firstcome_domain::Feature;
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{Reserve, WaitlistJoin, WaitlistLeave, WaitlistLower};
 use firstcome_domain::draw::tree::{self, Tree as _};
@@ -108,8 +109,8 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         let target = target.ok_or_else(no_target)?;
         let pass = call.pass(access_code.as_deref())?;
         // Do not rely on this node's copy of the sale: a draw may have just been added.
-        let may_have_draw =
-            matches!(target, PoolId::Sale(_)) && call.app.node.read(View::level)? >= Level::SECOND;
+        let may_have_draw = matches!(target, PoolId::Sale(_))
+            && call.app.node.read(View::level)?.has(Feature::Admission);
         let salt = may_have_draw.then(rand::random::<[u8; 32]>);
         let id = WaitlistEntryId::new(Uuid::now_v7().as_u128());
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;

@@ -359,7 +359,10 @@ impl Requests {
 fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
     let hosts = request.headers().get_all(HOST).iter().count();
     let is_clear = hosts == 1 || (hosts == 0 && request.version() < Version::HTTP_11);
-    (!is_clear).then_some("Send exactly one Host header.")
+    if is_clear {
+        return None;
+    }
+    Some("Send exactly one Host header.")
 }
 
 /// A stream that tracks when bytes arrive, and whether the client reads what is sent.
@@ -383,7 +386,7 @@ fn own_refusal(bytes: &[u8]) -> Option<Code> {
         _ => return None,
     };
     let is_empty = bytes.windows(19).any(|part| part == b"content-length: 0\r\n");
-    (is_empty && bytes.ends_with(b"\r\n\r\n")).then_some(code)
+    if is_empty && bytes.ends_with(b"\r\n\r\n") { Some(code) } else { None }
 }
 
 /// Serializes a problem as a raw HTTP/1.1 response with `Connection: close`, for a client whose

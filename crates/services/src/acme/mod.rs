@@ -68,7 +68,11 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
     );
     if is_paused {
         let is_due = certificate.is_some_and(|it| (it.renews_at()..it.expires_at).contains(&now));
-        return is_due.then(|| format!("{end}, and a restored copy does not renew it by itself"));
+        return if is_due {
+            Some(format!("{end}, and a restored copy does not renew it by itself"))
+        } else {
+            None
+        };
     }
     // The next attempt may also be far away, if the authority has asked for a long wait.
     let is_urgent = certificate.is_none_or(|it| {
@@ -78,6 +82,9 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
     let is_tried = now < entry.next_at.plus(HOUR_MS);
     let failures = entry.failures;
     let problem = entry.problem.as_ref()?;
-    (is_tried && failures >= if is_urgent { 1 } else { FAILURES_MIN })
-        .then(|| format!("{end}; failed orders: {failures}; {problem}"))
+    if is_tried && failures >= if is_urgent { 1 } else { FAILURES_MIN } {
+        Some(format!("{end}; failed orders: {failures}; {problem}"))
+    } else {
+        None
+    }
 }

@@ -36,15 +36,21 @@ impl AcmeOptions {
         let Self { name, url, ca_file } = self;
         if name.is_empty() {
             let key = if ca_file.is_empty() { "tls.acme.url" } else { "tls.acme.ca_file" };
-            return (*self != Self::default())
-                .then_some((key, "it has no effect without tls.acme.name"));
+            return if *self != Self::default() {
+                Some((key, "it has no effect without tls.acme.name"))
+            } else {
+                None
+            };
         }
         let is_name = DnsName::try_from(name.as_str()).is_ok() && name.parse::<IpAddr>().is_err();
         if !is_name || name.ends_with('.') || name.bytes().any(|it| it.is_ascii_uppercase()) {
             return Some(("tls.acme.name", "use one DNS name in lower case, such as shop.example"));
         }
         let is_encrypted = WebUrl::parse(url).is_some_and(|url| url.is_encrypted);
-        (!is_encrypted).then_some(("tls.acme.url", "use the https URL of an ACME directory"))
+        if is_encrypted {
+            return None;
+        }
+        Some(("tls.acme.url", "use the https URL of an ACME directory"))
     }
 
     /// Loads the trusted root certificates, and returns the ACME authority to order from; `None` if

@@ -108,7 +108,7 @@ impl Orders<'_> {
             .cloned()
             .filter(|_| self.node.is_leader() && !self.acme().is_paused)?;
         let is_blocked = entry.awaits_addresses && !entry.is_certified(self.node.log_time());
-        (is_blocked || self.is_due(&entry)).then_some(entry)
+        if is_blocked || self.is_due(&entry) { Some(entry) } else { None }
     }
 
     /// Orders a name's certificate if it is due, and records the result. Without an ACME account,

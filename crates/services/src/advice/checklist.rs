@@ -45,7 +45,11 @@ pub struct Surroundings<'a> {
 /// Evaluates the shop's setup checklist (payments, mail, backups and so on), and returns all items,
 /// including finished ones.
 pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
-    let run = if rows.level() < Level::SECOND { "Finalize the upgrade, then run" } else { "Run" };
+    let run = if !rows.level().has(Feature::ShopProfile) {
+        "Finalize the upgrade, then run"
+    } else {
+        "Run"
+    };
     let shop = rows.shop();
     let items = [
         (
@@ -85,8 +89,15 @@ fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let active = rows.get::<Keyring>(())?.active()?.number;
     let advice = "Without the master key, no backup can be restored. Save a copy of its file away from \
                   the hosts, and run `firstcome keys check COPY`.";
-    let missing = rows.get::<KeyCopy>(active).is_none().then(|| finding("key_copy", advice));
-    rows.level().has(Feature::KeyCopy).then(|| ("master_key", Vec::from_iter(missing)))
+    let missing = if rows.get::<KeyCopy>(active).is_none() {
+        Some(finding("key_copy", advice))
+    } else {
+        None
+    };
+    if !rows.level().has(Feature::KeyCopy) {
+        return None;
+    }
+    Some(("master_key", Vec::from_iter(missing)))
 }
 
 /// The members of the European Union.
@@ -102,7 +113,11 @@ fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<C
     let advice = "The EU asks for a function with which buyers withdraw from the contract. Run \
                   `firstcome shop set withdrawal=true`.";
     let missing = Vec::from_iter((!profile.withdrawal).then(|| finding("withdrawal", advice)));
-    (is_due && rows.level().has(Feature::Withdrawals)).then_some(("withdrawal", missing))
+    if is_due && rows.level().has(Feature::Withdrawals) {
+        Some(("withdrawal", missing))
+    } else {
+        None
+    }
 }
 
 /// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
@@ -188,7 +203,8 @@ fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     let advice = "One message to buyers can use up the relay's quota, and then no code leaves. Set a cap \
                   below it: `firstcome connection set smtp --notices-per-day COUNT`, or \
                   mail.notices_per_day.";
-    let cap = (options.notices_per_day == 0).then(|| finding("notices_per_day", advice));
+    let cap =
+        if options.notices_per_day == 0 { Some(finding("notices_per_day", advice)) } else { None };
     sender.into_iter().chain(held).chain(cap).collect()
 }
 

@@ -36,7 +36,10 @@ const STEP_ROWS: usize = 256;
 pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
     let is_needed = rows.get::<ShopNames>(())?.all.first()?.name != name;
     let change = NameChange { kind: ChangeKind::Use, name: name.to_owned(), default_url: None };
-    is_needed.then(|| by_staff(Action::NameChange(change)))
+    if !is_needed {
+        return None;
+    }
+    Some(by_staff(Action::NameChange(change)))
 }
 
 const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
@@ -143,7 +146,7 @@ impl AfterRestore {
                 let pool = rows.get::<Pool>(PoolId::Product(id));
                 pool.is_some_and(|pool| pool.balances.available > 0)
             };
-            let may_sell = |id| rows.level() < Level::SECOND || has_units(id);
+            let may_sell = |id| !rows.level().has(Feature::ClosedAfterRestore) || has_units(id);
             let offered = products.iter().filter(|it| !it.discontinued && may_sell(it.id));
             let withdraw = |id, if_version| {
                 Action::ProductSetStatus(ProductSetStatus { id, if_version, discontinued: true })
@@ -174,7 +177,10 @@ impl AfterRestore {
             accepted: rows.get::<RestorePoint>(()).map_or_default(|it| it.accepted.clone()),
         };
         let command = Command::by_node(Action::RestorePointSet(RestorePointSet(point)));
-        rows.level().has(Feature::Reopening).then_some(command)
+        if !rows.level().has(Feature::Reopening) {
+            return None;
+        }
+        Some(command)
     }
 
     /// Returns the commands that drop the old invitations and ACME account, and record the

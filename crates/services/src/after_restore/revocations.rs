@@ -182,7 +182,7 @@ impl Revocations {
     pub fn needs_version(&self, rows: &dyn RowSource) -> Option<u32> {
         let keyring = keyring(rows);
         if self.retired.is_empty() {
-            keyring.active().map(|it| it.number).filter(|_| !self.rotated.is_empty())
+            if !self.rotated.is_empty() { keyring.active().map(|it| it.number) } else { None }
         } else {
             self.active_in(&keyring)
         }
@@ -248,7 +248,7 @@ impl Revocations {
     /// ones are retired. The list is empty if none is to be retired, or a key is missing.
     fn activate(&self, rows: &dyn RowSource, keys: &Keys, add: MasterVersionAdd) -> Vec<Command> {
         let keyring = keyring(rows);
-        let number = self.active_in(&keyring).filter(|_| !self.retired.is_empty());
+        let number = if !self.retired.is_empty() { self.active_in(&keyring) } else { None };
         let Some((number, keys)) =
             number.and_then(|it| Some((it, wrap_again(keys, &keyring, it)?)))
         else {
@@ -289,8 +289,11 @@ impl Revocations {
             Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email: None })
         };
         let users: Vec<_> = found.into_iter().filter_map(rewrapped).collect();
-        let rekey =
-            (!users.is_empty()).then(|| Command::by_node(Action::UsersRekey(UsersRekey { users })));
+        let rekey = if !users.is_empty() {
+            Some(Command::by_node(Action::UsersRekey(UsersRekey { users })))
+        } else {
+            None
+        };
         (rekey.into_iter().collect(), next)
     }
 
@@ -301,7 +304,11 @@ impl Revocations {
         let retire = |number| Action::MasterVersionRetire(MasterVersionRetire { number });
         let new = self.rotated.iter().filter_map(|purpose| next_key(keys, &keyring, *purpose));
         let added = new.map(|key| Action::ClusterKeyAdd(ClusterKeyAdd { key, after_ms: 0 }));
-        let step = (!self.rotated.is_empty()).then_some(Action::ClusterKeysStep(ClusterKeysStep));
+        let step = if !self.rotated.is_empty() {
+            Some(Action::ClusterKeysStep(ClusterKeysStep))
+        } else {
+            None
+        };
         let retired = self.missing_in(rows).retired.into_iter().map(retire);
         retired.chain(added).map(by_staff).chain(step.map(Command::by_node)).collect()
     }

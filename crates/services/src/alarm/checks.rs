@@ -363,7 +363,11 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "Sending a full copy of the data to a member has started over three times",
         test: Test::Report(|report, _| {
             let names = report.stuck_snapshots.join(", ");
-            (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
+            if !names.is_empty() {
+                Some(format!("its snapshot for {names} begins again and again"))
+            } else {
+                None
+            }
         }),
         remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk",
         page: "/manual/runbook/node-behind",
@@ -402,7 +406,11 @@ pub(super) const CHECKS: &[Check] = &[
         name: "disk_low",
         cause: "Less than `disk.low` is free",
         test: Test::Report(|report, _| {
-            report.is_disk_low.then(|| format!("{} MiB are free", report.disk_free_bytes >> 20))
+            if report.is_disk_low {
+                Some(format!("{} MiB are free", report.disk_free_bytes >> 20))
+            } else {
+                None
+            }
         }),
         remedy: "Make room, or grow the disk",
         page: "/manual/runbook/disk-low",
@@ -412,7 +420,11 @@ pub(super) const CHECKS: &[Check] = &[
         name: "slow_disk",
         cause: "Disk syncs take longer than `disk.slow` on average. A leader hands over to a voter whose disk is twice as fast",
         test: Test::Report(|report, _| {
-            report.is_disk_slow.then(|| format!("a sync takes {:.1?}", report.sync_time))
+            if report.is_disk_slow {
+                Some(format!("a sync takes {:.1?}", report.sync_time))
+            } else {
+                None
+            }
         }),
         remedy: "Measure it with `firstcome bench disk`",
         page: "/manual/runbook/leader-changes",
@@ -437,8 +449,11 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A production node has data whose test clock was advanced",
         test: Test::Cluster(|cluster, _| {
             let seconds = cluster.ignored_ahead_ms / 1000;
-            (cluster.ignored_ahead_ms > 0)
-                .then(|| format!("the test clock of this data was advanced by {seconds} s"))
+            if cluster.ignored_ahead_ms > 0 {
+                Some(format!("the test clock of this data was advanced by {seconds} s"))
+            } else {
+                None
+            }
         }),
         remedy: "Start over, or run `firstcome alarm clear test_clock`",
         page: "/manual/runbook/clock-skew",
@@ -449,8 +464,11 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A clock was wrong, so the log's time is ahead and sales open early",
         test: Test::Cluster(|cluster, _| {
             let ahead = reports(cluster).map(|report| report.log_time_ahead_ms).max()?;
-            (ahead > 0)
-                .then(|| format!("log time is {} s ahead of the clocks", (ahead + 999) / 1000))
+            if ahead > 0 {
+                Some(format!("log time is {} s ahead of the clocks", (ahead + 999) / 1000))
+            } else {
+                None
+            }
         }),
         remedy: "Pause the sales that must not open early",
         page: "/manual/runbook/clock-skew",
@@ -493,7 +511,7 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A node lacks an intact copy of a file of the order archive",
         test: Test::Report(|report, _| {
             let missing = report.order_archive.missing;
-            (missing > 0).then(|| format!("files missing or damaged: {missing}"))
+            if missing > 0 { Some(format!("files missing or damaged: {missing}")) } else { None }
         }),
         remedy: "Wait if the number falls. If not, run `firstcome archive verify`",
         page: "/manual/operate/backup#if-a-file-is-missing",
@@ -526,8 +544,11 @@ pub(super) const CHECKS: &[Check] = &[
             let setting = first.usage.setting();
             let end = first.expires_at;
             let ends = if end < now { "expired" } else { "expires" };
-            (end < now.plus(CERTIFICATE_NOTICE_MS))
-                .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))
+            if end < now.plus(CERTIFICATE_NOTICE_MS) {
+                Some(format!("{setting} {ends} at {}", rfc3339::format(end)))
+            } else {
+                None
+            }
         }),
         remedy: "Renew it; the node needs no restart",
         page: "/manual/runbook/https",
@@ -567,8 +588,11 @@ pub(super) const CHECKS: &[Check] = &[
         test: Test::Cluster(|cluster, _| {
             let first = reports(cluster).next()?;
             let is_alike = reports(cluster).all(|other| other.release == first.release);
-            (is_alike && first.level_max > cluster.level)
-                .then(|| format!("the upgrade to {} is not finalized", first.release))
+            if is_alike && first.level_max > cluster.level {
+                Some(format!("the upgrade to {} is not finalized", first.release))
+            } else {
+                None
+            }
         }),
         remedy: "Finish the upgrade; `firstcome upgrade status` shows what is left",
         page: "/manual/operate/upgrade",
@@ -578,7 +602,11 @@ pub(super) const CHECKS: &[Check] = &[
         name: "drained",
         cause: "A node was taken out of service, so it fails `/readyz` and does not lead",
         test: Test::Report(|report, _| {
-            report.is_drained.then(|| "load balancers send it no requests".to_owned())
+            if report.is_drained {
+                Some("load balancers send it no requests".to_owned())
+            } else {
+                None
+            }
         }),
         remedy: "When the maintenance is over, restart it or run `firstcome node undrain`",
         page: "/manual/runbook/maintenance",
@@ -621,7 +649,11 @@ fn is_clone(cluster: &ClusterStatus) -> bool {
 fn stale_backups(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let stale_at = reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
     let knows = !cluster.is_local || cluster.members.len() == 1;
-    (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
+    if knows && now > stale_at {
+        Some("no node has made the last two backups".to_owned())
+    } else {
+        None
+    }
 }
 
 /// Returns the name and error of the first member whose latest backup has failed, as one text.

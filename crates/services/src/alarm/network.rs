@@ -12,9 +12,16 @@ const ELECTION_WINDOW_MS: i64 = 10 * 60_000;
 pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     let Some(leader) = cluster.members.iter().find(|it| Some(&it.name) == cluster.leader.as_ref())
     else {
-        return cluster.leader.is_none().then(|| format!("{} knows no leader", cluster.node_name));
+        return if cluster.leader.is_none() {
+            Some(format!("{} knows no leader", cluster.node_name))
+        } else {
+            None
+        };
     };
-    leader.vitals.as_ref()?.is_stalled.then(|| format!("{} leads, but cannot commit", leader.name))
+    if !leader.vitals.as_ref()?.is_stalled {
+        return None;
+    }
+    Some(format!("{} leads, but cannot commit", leader.name))
 }
 
 /// Returns an alarm text if the member is down, and may simply be started.
@@ -87,7 +94,10 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     if cluster.is_left_out(member) && !member.conditions.contains_key(REPAIRING) {
         return Some(format!("it is not ready, and {lag} entries behind"));
     }
-    member.is_behind().then(|| format!("{lag} entries behind"))
+    if !member.is_behind() {
+        return None;
+    }
+    Some(format!("{lag} entries behind"))
 }
 
 /// Returns an alarm text if there were too many elections in the last 10 minutes. Leadership
@@ -95,7 +105,10 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
     let elections = recent.filter(|it| !it.is_transfer && !it.was_missed).count();
-    (elections >= ELECTIONS_MAX).then(|| format!("{elections} elections in 10 minutes"))
+    if elections < ELECTIONS_MAX {
+        return None;
+    }
+    Some(format!("{elections} elections in 10 minutes"))
 }
 
 /// Returns the `(from, to)` members of each link that is in `state` although its target is running,
@@ -111,7 +124,10 @@ fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&
 fn callers(cluster: &ClusterStatus, member: &Member, state: LinkState) -> Option<String> {
     let to_member = failing(cluster, state).filter(|(_, to)| to.id == member.id);
     let names: Vec<&str> = to_member.map(|(from, _)| &*from.name).collect();
-    (!names.is_empty()).then(|| names.join(" and "))
+    if names.is_empty() {
+        return None;
+    }
+    Some(names.join(" and "))
 }
 
 #[cfg(test)]

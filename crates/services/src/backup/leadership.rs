@@ -67,7 +67,7 @@ impl Backups {
     fn term_on_duty(&self, node: &Node) -> Option<u64> {
         let term = node.leading_term()?;
         let applies = node.read(|rows| self.gate.applies(rows)).unwrap_or(false);
-        (applies && !node.is_in(Mode::Stale)).then_some(term)
+        if applies && !node.is_in(Mode::Stale) { Some(term) } else { None }
     }
 
     /// Works with the bucket until the leadership ends, the connection changes or the shop must close.

@@ -37,7 +37,10 @@ impl BackupId {
         let (day, clock) = time.trim_end_matches('Z').split_once('T')?;
         let time = rfc3339::parse(&format!("{day}T{}Z", clock.replace('-', ":")))?;
         let id = Self { incarnation: incarnation.parse().ok()?, time };
-        (id.name(node) == name).then_some(id)
+        if id.name(node) != name {
+            return None;
+        }
+        Some(id)
     }
 
     /// Parses the file name of any node's backup. A node's name may have dots.

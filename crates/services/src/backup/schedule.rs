@@ -102,8 +102,11 @@ impl Schedule<'_> {
                     }
                     Err(error) => {
                         let is_read_only = matches!(&error, BackupError::Io(error) if error.kind() == io::ErrorKind::ReadOnlyFilesystem);
-                        let hint = is_read_only
-                            .then_some("under systemd, add the directory to ReadWritePaths");
+                        let hint = if is_read_only {
+                            Some("under systemd, add the directory to ReadWritePaths")
+                        } else {
+                            None
+                        };
                         tracing::error!(%error, hint, "cannot make a backup in {store}");
                         progress.is_damaged = matches!(error, BackupError::Damaged(_));
                         progress.failure =
@@ -237,8 +240,11 @@ impl Schedule<'_> {
         }
         let own: Vec<_> = names.keys().copied().collect();
         let Some(newest) = saved.or_else(|| self.newest(&own)) else { return Ok(()) };
-        let expired_before = (!options.retention.is_zero())
-            .then(|| node.log_time().plus(-millis(options.retention)));
+        let expired_before = if !options.retention.is_zero() {
+            Some(node.log_time().plus(-millis(options.retention)))
+        } else {
+            None
+        };
         for id in retention::surplus(own, newest, Policy { keep: options.keep, expired_before }) {
             store.remove(names[&id]).await?;
         }

@@ -86,7 +86,10 @@ impl Certificates {
     fn missing_host(&self) -> Option<(&str, bool)> {
         let host = self.host.as_deref()?;
         let certificate = self.api.as_ref()?.1.read();
-        (!certificate.is_valid_for(host)).then(|| (host, certificate.is_valid_for(API_NAME)))
+        if certificate.is_valid_for(host) {
+            return None;
+        }
+        Some((host, certificate.is_valid_for(API_NAME)))
     }
 
     /// Logs a warning if the API certificate does not cover this member's host.

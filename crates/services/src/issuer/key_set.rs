@@ -163,11 +163,11 @@ fn usable(jwk: &Jwk) -> Option<Key> {
         && common.public_key_use.as_ref().is_none_or(|named| *named == PublicKeyUse::Signature)
         && common.key_operations.as_ref().is_none_or(|ops| ops.contains(&KeyOperations::Verify));
     let decoding = without_leading_zeros(DecodingKey::from_jwk(jwk).ok()?);
-    (verifies && has_right_size(algorithm, &decoding)).then(|| Key {
-        kid: common.key_id.clone(),
-        algorithm,
-        decoding,
-    })
+    if verifies && has_right_size(algorithm, &decoding) {
+        Some(Key { kid: common.key_id.clone(), algorithm, decoding })
+    } else {
+        None
+    }
 }
 
 /// Strips leading zero bytes from an RSA key's modulus and exponent. Some issuers add one, which

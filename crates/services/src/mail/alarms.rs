@@ -44,8 +44,10 @@ pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
     let first = first.and_then(|id| rows.get::<Effect>(id)).map(|mail| mail.next_at);
     let held = held_mails(rows, Priority::Urgent).map(|mail| mail.row.created.now);
     let waited_ms = now.get().saturating_sub(held.chain(first).min()?.get());
-    (waited_ms > ALARM_AFTER_MS)
-        .then(|| format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
+    if waited_ms <= ALARM_AFTER_MS {
+        return None;
+    }
+    Some(format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
 }
 
 /// Returns whether the shop is on hold after a restore. Mail then waits on purpose, and its

@@ -104,7 +104,10 @@ impl Footer {
     fn plain(&self) -> Option<String> {
         let pages = self.links.iter().map(|(label, url)| format!("{label}: {url}"));
         let lines: Vec<_> = self.lines.iter().cloned().chain(pages).collect();
-        (!lines.is_empty()).then(|| format!("____\n{}", lines.join("\n")))
+        if lines.is_empty() {
+            return None;
+        }
+        Some(format!("____\n{}", lines.join("\n")))
     }
 
     fn html(&self) -> String {

@@ -45,10 +45,10 @@ impl Writer<'_> {
             Block::Text(text!(l, "mailing-joined", name = name, quantity = entry.quantity)),
             self.terms(offer, entry),
         ];
-        offer
-            .product
-            .is_offered_in(entry.pool)
-            .then(|| (text!(l, "mailing-joined-subject", name = name), body))
+        if !offer.product.is_offered_in(entry.pool) {
+            return None;
+        }
+        Some((text!(l, "mailing-joined-subject", name = name), body))
     }
 
     /// Renders the mail to the holder of a reminder about these changes of its sale. Returns `None` if they

@@ -156,7 +156,10 @@ impl Writer<'_> {
             }
             Content::SoldOut => {
                 let balances = self.rows.get::<Pool>(mail.pool)?.balances;
-                let kept = kept.filter(|_| balances.available == 0)?;
+                let kept = kept?;
+                if balances.available != 0 {
+                    return None;
+                }
                 say(
                     text!(l, "mailing-sold-out-subject", name = name),
                     text!(l, "mailing-sold-out", name = name),
@@ -314,10 +317,14 @@ impl Writer<'_> {
         let profile = &self.rows.shop().profile;
         let has_fee =
             !profile.shipping.is_empty() && !product.no_shipping && entry.country.is_some();
-        let fee = has_fee.then(|| match people::fee(self.rows, profile, entry) {
-            Some(fee) => text!(l, "mailing-term-fee", amount = self.money(fee)),
-            None => text!(l, "mailing-term-not-served"),
-        });
+        let fee = if has_fee {
+            Some(match people::fee(self.rows, profile, entry) {
+                Some(fee) => text!(l, "mailing-term-fee", amount = self.money(fee)),
+                None => text!(l, "mailing-term-not-served"),
+            })
+        } else {
+            None
+        };
         let limit = sale.map(|sale| sale.per_customer_limit);
         let is_final = product.extra.is_final_sale;
         let is_short = TURN_HOLD_MS < hold_ms
@@ -425,7 +432,11 @@ impl Writer<'_> {
                 [main].into_iter().chain(more.into_iter().flatten()).collect::<Vec<_>>().join(" "),
             )
         };
-        let place = orders.is_empty().then(|| Block::Text(text!(l, "mailing-called-off-place")));
+        let place = if orders.is_empty() {
+            Some(Block::Text(text!(l, "mailing-called-off-place")))
+        } else {
+            None
+        };
         let reason = Block::Text(text!(l, "mail-order-reason", reason = reason));
         [reason].into_iter().chain(orders.iter().map(fate)).chain(place).collect()
     }
@@ -433,7 +444,10 @@ impl Writer<'_> {
     /// Returns an offer's first day of shipping, if that is still ahead.
     pub(super) fn ships_from(&self, offer: &Offer) -> Option<String> {
         let day = ships_from(&offer.product, offer.sale.as_deref())?;
-        (self.now < day.start()).then(|| self.locale.calendar_date(&rfc3339::format_date(day)))
+        if self.now >= day.start() {
+            return None;
+        }
+        Some(self.locale.calendar_date(&rfc3339::format_date(day)))
     }
 
     pub(super) fn time(&self, at: Millis) -> String {

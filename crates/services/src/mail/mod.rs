@@ -184,7 +184,7 @@ impl Mailer {
     /// Returns the route in use: the cluster's connection, unless there is none or `cluster.toml`
     /// names a relay.
     pub(crate) fn route(&self) -> Arc<Route> {
-        let stored = self.stored.read().clone().filter(|_| !self.is_configured());
+        let stored = if !self.is_configured() { self.stored.read().clone() } else { None };
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
     }
 

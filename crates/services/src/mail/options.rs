@@ -110,9 +110,11 @@ impl MailOptions {
         } else if self.notices_per_day > 0 {
             Some(self.notices_per_day)
         } else {
-            ["smtp.gmail.com", "smtp.googlemail.com"]
-                .contains(&host.as_str())
-                .then_some(GMAIL_QUOTA)
+            if ["smtp.gmail.com", "smtp.googlemail.com"].contains(&host.as_str()) {
+                Some(GMAIL_QUOTA)
+            } else {
+                None
+            }
         }
     }
 
@@ -281,7 +283,10 @@ pub struct ResetUrl(String);
 impl ResetUrl {
     /// Inserts `token` into this URL template. Returns `None` if no template is set.
     pub(super) fn with(&self, token: &str) -> Option<String> {
-        (!self.0.is_empty()).then(|| self.0.replace(TOKEN, token))
+        if self.0.is_empty() {
+            return None;
+        }
+        Some(self.0.replace(TOKEN, token))
     }
 }
 

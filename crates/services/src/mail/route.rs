@@ -41,7 +41,7 @@ impl Route {
             return Err(MailError::refused("effect_invalid"));
         }
         let recipient = address(&email.recipient).ok_or(MailError::refused("recipient_invalid"))?;
-        let own = self.options.bulk_from.0.as_ref().filter(|_| email.is_bulk);
+        let own = if email.is_bulk { self.options.bulk_from.0.as_ref() } else { None };
         let from = own.unwrap_or(&self.options.from).mailbox_of(email.sender_name.as_deref());
         let mut builder = Message::builder().from(from.clone());
         // A server may refuse non-ASCII characters in a header, and then every mail would fail.

@@ -285,7 +285,10 @@ impl SmtpTransport {
         let mut idle = self.idle.lock().pop()?;
         let works = idle.since.elapsed() < FRESH_TIME
             || matches!(timeout(WAKE_TIME, idle.connection.command(Noop)).await, Ok(Ok(_)));
-        works.then_some(idle)
+        if !works {
+            return None;
+        }
+        Some(idle)
     }
 
     /// Opens a new connection, with the encryption and the login that the settings ask for.

@@ -192,7 +192,7 @@ fn origin_of_our_page(reset_url: &ResetUrl) -> Option<String> {
     let url = reset_url.to_string();
     let origin = url.strip_suffix(TOKEN)?.strip_suffix(RESET_PATH)?;
     let (_, host) = origin.split_once("://")?;
-    (!host.is_empty() && !host.contains(['/', '?', '#'])).then(|| origin.to_owned())
+    if !host.is_empty() && !host.contains(['/', '?', '#']) { Some(origin.to_owned()) } else { None }
 }
 
 #[cfg(test)]

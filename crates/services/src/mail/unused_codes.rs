@@ -70,6 +70,8 @@ pub(crate) fn describe(cluster: &ClusterStatus) -> Option<String> {
         IpAddr::V6(_) => format!("{network}/64 ({count})"),
     };
     let names: Vec<_> = highest(sums.into_iter()).into_iter().map(name).collect();
-    (!names.is_empty())
-        .then(|| format!("the most unused sign-in codes went to {}", names.join(", ")))
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("the most unused sign-in codes went to {}", names.join(", ")))
 }

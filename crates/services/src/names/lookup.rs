@@ -40,7 +40,7 @@ fn loopback_entries(file: &str, name: &str) -> BTreeSet<IpAddr> {
     let entry = |line: &str| {
         let mut words = line.split('#').next()?.split_whitespace();
         let address = words.next()?.parse().ok().filter(IpAddr::is_loopback)?;
-        words.any(|it| it.eq_ignore_ascii_case(name)).then_some(address)
+        if words.any(|it| it.eq_ignore_ascii_case(name)) { Some(address) } else { None }
     };
     file.lines().filter_map(entry).collect()
 }

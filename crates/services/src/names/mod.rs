@@ -34,5 +34,8 @@ pub const NAME_UNREACHABLE: &str = "name_unreachable";
 /// equals the argument.
 pub(crate) fn fault(rows: &ReadView, is_confirmed: bool) -> Option<String> {
     let fault = rows.get::<ShopNames>(())?.fault.clone()?;
-    (fault.is_confirmed == is_confirmed).then_some(fault.problem)
+    if fault.is_confirmed != is_confirmed {
+        return None;
+    }
+    Some(fault.problem)
 }

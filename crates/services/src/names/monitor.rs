@@ -105,8 +105,10 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
 /// fault that is gone. Stores nothing without a leader or `Feature::Names`. Returns `None` if the
 /// shop has no names, this node should not probe (see `is_active`), or the probes time out.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
-    let names =
-        node.read(|rows| site.names(rows)).ok().flatten().filter(|_| is_active(site, node))?;
+    let names = node.read(|rows| site.names(rows)).ok().flatten()?;
+    if !is_active(site, node) {
+        return None;
+    }
     let probes = timeout(CHECK_TIME, probe_all(site, node, &names)).await.ok()?;
     let findings = Findings::of(&probes, &names, node.id());
     let problem = findings.fault.as_deref().map(one_line);

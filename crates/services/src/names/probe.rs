@@ -177,7 +177,10 @@ impl NameProbe {
         }
         let wanted = self.addresses.iter().filter(|it| is_wanted(it));
         let failures: Vec<String> = wanted.filter_map(|it| self.failure_of(it)).collect();
-        (!failures.is_empty()).then(|| failures.join(", and "))
+        if failures.is_empty() {
+            return None;
+        }
+        Some(failures.join(", and "))
     }
 }
 

@@ -67,7 +67,10 @@ impl WebUrl {
             None if is_encrypted => 443,
             None => 80,
         };
-        (!host.is_empty()).then(|| Self {
+        if host.is_empty() {
+            return None;
+        }
+        Some(Self {
             text: text.to_owned(),
             host: host.to_owned(),
             port,

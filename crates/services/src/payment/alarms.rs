@@ -64,7 +64,10 @@ pub(crate) fn of_provider(rows: &ReadView, only: Option<Provider>, now: Millis) 
     let mut all = current(rows, now);
     all.retain(|(_, it)| it.subject != WEBHOOK && only.is_none_or(|only| it.provider == only));
     let all: Vec<_> = all.iter().map(|(_, it)| sentence(it)).collect();
-    (!all.is_empty()).then(|| all.join("; "))
+    if all.is_empty() {
+        return None;
+    }
+    Some(all.join("; "))
 }
 
 /// Returns whether the provider has rejected the secret key, or the creation of payments, within

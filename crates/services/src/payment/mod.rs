@@ -161,8 +161,8 @@ impl Providers {
         }
         let toss = &options.toss;
         let stripe = &options.stripe;
-        let toss = (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?;
-        let stripe = (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?;
+        let toss = if toss.secret_file.is_empty() { None } else { Some(Toss::new(toss)?) };
+        let stripe = if stripe.secret_file.is_empty() { None } else { Some(Stripe::new(stripe)?) };
         let mut all = Self::of(options, toss, stripe);
         let external = &options.external;
         if !external.secret_file.is_empty() {

@@ -316,12 +316,15 @@ impl Reconciler {
             difference = None;
         }
         let is_missing = difference == Some(Difference::CaptureMissingHere);
-        let record = if self.node.read(View::level)? < Level::SECOND {
+        let record = if !self.node.read(View::level)?.has(Feature::ProviderReports) {
             let provider_ref = name.to_owned();
             let amount = charge.kept();
             let settlement = Settlement::Captured { provider, provider_ref, amount };
-            is_missing
-                .then_some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
+            if is_missing {
+                Some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
+            } else {
+                None
+            }
         } else {
             let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
             let report = if cases.is_empty() || !self.node.level().has(Feature::WalletTerms) {
@@ -330,7 +333,7 @@ impl Reconciler {
                 ProviderReport::Disputes { charge, cases }
             };
             let report = PaymentReport { order: order.id, provider, report };
-            (is_missing || is_known).then_some(Action::PaymentReport(report))
+            if is_missing || is_known { Some(Action::PaymentReport(report)) } else { None }
         };
         Ok(Comparison { difference, there, record })
     }
@@ -410,16 +413,16 @@ fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<
         (None, Some(_)) => Some(Difference::CaptureMissingHere),
         (Some(_), None) => Some(Difference::CaptureMissingThere),
         (Some((position, capture)), Some(kept)) => match capture.refund {
-            RefundState::Pending => None,
+            RefundState::Done if kept.amount > 0 => Some(Difference::RefundMissingThere),
+            RefundState::Done | RefundState::Pending => None,
             RefundState::None if refunds::unsent(order, position).is_some() => None,
-            RefundState::Done => (kept.amount > 0).then_some(Difference::RefundMissingThere),
             RefundState::None if kept.amount <= 0 => Some(Difference::RefundedThere),
             RefundState::None => {
                 let ours =
                     capture.amount.saturating_sub(order.payment.refunded_or_pending(position));
                 if kept.currency == order.currency && (ours..=capture.amount).contains(&kept.amount)
                 {
-                    (kept.amount > ours).then_some(Difference::RefundMissingThere)
+                    if kept.amount > ours { Some(Difference::RefundMissingThere) } else { None }
                 } else {
                     Some(Difference::AmountDiffers)
                 }

@@ -75,8 +75,9 @@ impl Providers {
         let permit = self.link(provider).limiter.permit(CallKind::Lookup);
         let currency = node.read(|rows| rows.shop().profile.currency).ok().flatten();
         let mut warnings = account.gateway.test_payment(&permit, currency).await?;
-        warnings
-            .extend(account.gateway.lacks_webhook_secret().then(|| NO_WEBHOOK_SECRET.to_owned()));
+        if account.gateway.lacks_webhook_secret() {
+            warnings.push(NO_WEBHOOK_SECRET.to_owned());
+        }
         Ok(warnings)
     }
 
@@ -121,16 +122,23 @@ impl Providers {
     /// Returns advice about payment settings that work, but would cost buyers their units in a rush.
     pub fn advice(&self, rows: &ReadView) -> Vec<String> {
         let webhook = self.gateway(Provider::Stripe).and_then(|stripe| {
-            let is_missing = stripe.lacks_webhook_secret();
-            is_missing
-                .then_some(NO_WEBHOOK_SECRET)
-                .or_else(|| awaits_webhook(rows).then_some(NO_WEBHOOK))
+            if stripe.lacks_webhook_secret() {
+                Some(NO_WEBHOOK_SECRET)
+            } else if awaits_webhook(rows) {
+                Some(NO_WEBHOOK)
+            } else {
+                None
+            }
         });
         let has_former_rate = self.options.external.limits.rate == FORMER_EXTERNAL_RATE;
-        let rate = has_former_rate.then_some(
-            "payments.external.rate is 2, an old default at which 1,000 buyers wait ten minutes for their \
+        let rate = if has_former_rate {
+            Some(
+                "payments.external.rate is 2, an old default at which 1,000 buyers wait ten minutes for their \
              links: remove it, so that the other shop's speed sets the pace.",
-        );
+            )
+        } else {
+            None
+        };
         webhook.into_iter().chain(rate).map(str::to_owned).collect()
     }
 }

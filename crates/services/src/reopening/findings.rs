@@ -233,12 +233,16 @@ impl Findings {
             }
             let lists: Vec<_> = sale.sales_with_stock().map(|id| rows.get::<Draw>(id)).collect();
             let is_drawn = lists.iter().flatten().any(|it| it.randomness.is_some());
-            (!is_drawn).then(|| DoubtfulDraw {
-                sale: Arc::clone(sale),
-                entries: lists.iter().flatten().map(|it| it.entries).sum(),
-                // A list closes at the opening, and the data has everything until the restored time.
-                is_list_final: sale.opens_at <= self.restored_to,
-            })
+            if !is_drawn {
+                Some(DoubtfulDraw {
+                    sale: Arc::clone(sale),
+                    entries: lists.iter().flatten().map(|it| it.entries).sum(),
+                    // A list closes at the opening, and the data has everything until the restored time.
+                    is_list_final: sale.opens_at <= self.restored_to,
+                })
+            } else {
+                None
+            }
         };
         self.draws = self.sales.iter().filter_map(doubtful).collect();
     }

@@ -76,7 +76,7 @@ impl Comparison<'_> {
         let has_one = of_order
             .any(|it| self.orders.claimants(&it.provider_ref).iter().any(|by| by.id == order));
         let has_money = payment.kept.amount > 0 && !payment.is_only_authorized;
-        (has_money && !has_one).then_some(number)
+        if has_money && !has_one { Some(number) } else { None }
     }
 
     /// Describes each new reference that looks like an id at Stripe, and is not that of a lost payment.

@@ -39,7 +39,11 @@ const LOST_ALARM: &str = "the bucket has changes from after the restored point t
 pub(crate) fn lost_orders_alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let row = rows.get::<Reopening>(())?;
     let is_recent = now < row.row.updated.now.plus(LOST_ALARM_MS);
-    (row.stage == ReopeningStage::OrdersLost && is_recent).then(|| LOST_ALARM.to_owned())
+    if row.stage == ReopeningStage::OrdersLost && is_recent {
+        Some(LOST_ALARM.to_owned())
+    } else {
+        None
+    }
 }
 
 /// The result of a comparison after the opening.

@@ -19,12 +19,18 @@ pub(crate) fn failing(rows: &ReadView, now: Millis) -> Option<String> {
         Some(DisabledBy::Failures) => Some("was disabled after three days of failures".to_owned()),
         None => {
             let since = rows.get::<WebhookProgress>(webhook.id)?.failing_since?;
-            (since.plus(FAILING_MS) <= now)
-                .then(|| format!("has been failing since {}", rfc3339::format(since)))
+            if since.plus(FAILING_MS) <= now {
+                Some(format!("has been failing since {}", rfc3339::format(since)))
+            } else {
+                None
+            }
         }
     };
     let webhooks = rows.rows::<Webhook>(WebhookId::new(0), WEBHOOKS_MAX);
     let faults: Vec<_> =
         webhooks.iter().filter_map(|it| Some(format!("{} {}", it.id, fault(it)?))).collect();
-    (!faults.is_empty()).then(|| faults.join("; "))
+    if faults.is_empty() {
+        return None;
+    }
+    Some(faults.join("; "))
 }

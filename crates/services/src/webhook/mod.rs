@@ -133,9 +133,13 @@ impl WebhookSender {
             return Some("must begin with https://");
         }
         let is_refused = |address| !self.allows(&parsed, address);
-        parsed.address().is_some_and(is_refused).then_some(
-            "is an address that nodes do not send to: see webhooks.private_networks in cluster.toml",
-        )
+        if parsed.address().is_some_and(is_refused) {
+            Some(
+                "is an address that nodes do not send to: see webhooks.private_networks in cluster.toml",
+            )
+        } else {
+            None
+        }
     }
 
     /// Returns whether requests for the URL may go to this IP address: one in a configured private

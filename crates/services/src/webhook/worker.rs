@@ -112,7 +112,7 @@ impl WebhookWorker {
             let enabled = webhooks.into_iter().filter(|webhook| webhook.disabled.is_none());
             let due = enabled.filter_map(|webhook| {
                 let progress = rows.get::<WebhookProgress>(webhook.id)?;
-                (progress.next_at <= now).then_some((webhook, progress))
+                if progress.next_at <= now { Some((webhook, progress)) } else { None }
             });
             due.collect()
         });

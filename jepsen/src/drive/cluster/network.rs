@@ -193,10 +193,7 @@ pub(super) fn loopback(nodes: usize) -> anyhow::Result<(Vec<Addresses>, Vec<TcpL
     let held: Vec<TcpListener> = (0..nodes * 2).map(any).collect::<Result<_, _>>()?;
     let ports: Vec<SocketAddr> =
         held.iter().map(TcpListener::local_addr).collect::<Result<_, _>>()?;
-    let pairs = ports.as_chunks::<2>().0.iter().filter_map(|pair| match pair {
-        [api, peer] => Some(Addresses { api: *api, peer: *peer }),
-        _ => None,
-    });
+    let pairs = ports.as_chunks().0.iter().map(|&[api, peer]| Addresses { api, peer });
     Ok((pairs.collect(), held))
 }
 

@@ -119,7 +119,8 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
         if std::mem::take(&mut state.canceled) > CANCELED_MAX || is_unread {
             return;
         }
-        let idle = (state.open == 0).then(|| state.ended_at.unwrap_or(born).elapsed());
+        let idle =
+            if state.open == 0 { Some(state.ended_at.unwrap_or(born).elapsed()) } else { None };
         if state.is_stalled() && !phase.is_protected.load(Ordering::Relaxed) {
             state.report(Activity::Stalled);
         } else if idle.is_none_or(|idle| idle >= UNUSED_TIME) {

@@ -269,7 +269,10 @@ fn locate(url: &str, region: &str) -> Option<(rusty_s3::Bucket, String)> {
 }
 
 fn no_error(reply: &Response<Bytes>) -> Option<()> {
-    xml::error_code(text(reply)).is_none().then_some(())
+    if xml::error_code(text(reply)).is_some() {
+        return None;
+    }
+    Some(())
 }
 
 /// Cuts a backup into parts. Some services insist that all but the last have the same size.

@@ -33,7 +33,10 @@ pub(super) fn page(body: &str) -> Option<Page> {
     let next = texts("NextContinuationToken").find(|it| !it.is_empty());
     // A list that is cut short without a way to continue must not pass for the whole.
     let is_cut = next.is_none() && texts("IsTruncated").any(|it| it == "true");
-    (!is_cut).then_some(Page { keys, next })
+    if is_cut {
+        return None;
+    }
+    Some(Page { keys, next })
 }
 
 /// Parses the reply to `CreateMultipartUpload`.

@@ -285,7 +285,10 @@ fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Opt
 /// `deadline` is the message id of the sentence with the payment deadline, which is used only if
 /// the buyer has committed and still owes money.
 fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'static str> {
-    let pay_by = order.pay_by.filter(|_| order.status == Status::PaymentPending)?;
+    let pay_by = order.pay_by?;
+    if order.status != Status::PaymentPending {
+        return None;
+    }
     w.prices();
     if order.awaits_commitment() {
         // Nobody is asked for money before they have pressed the button that binds them.
@@ -400,7 +403,10 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let stage = order.stage();
     let is_news = order.needs_shipping() && stage.status == Status::Delivered;
-    let return_by = stage.due_at.filter(|_| is_news)?;
+    let return_by = stage.due_at?;
+    if !is_news {
+        return None;
+    }
     let subject = if order.delivery() == Delivery::Arrived(Evidence::Reported) {
         w.say("mail-order-delivered");
         "mail-order-delivered-subject"
@@ -496,7 +502,10 @@ fn returned(w: &mut Writer<'_>, order: &Order) -> Subject {
 /// Writes the mail about a changed delivery address. Returns `None` if the order has ended, or has
 /// no address.
 fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
-    let address = facts.address.as_ref().filter(|_| !facts.order.status.is_terminal())?;
+    let address = facts.address.as_ref()?;
+    if facts.order.status.is_terminal() {
+        return None;
+    }
     w.say("mail-order-address-changed");
     w.address(address);
     if facts.order.status == Status::PaymentPending {

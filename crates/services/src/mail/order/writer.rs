@@ -107,8 +107,8 @@ impl<'a> Writer<'a> {
     /// Appends the amount due and the shop's bank transfer instructions, unless it has none or the
     /// order is paid in another shop.
     pub(super) fn transfer(&mut self) {
-        if let Some(instructions) =
-            self.shop.payment_instructions.as_ref().filter(|_| !self.order.is_external())
+        if let Some(instructions) = self.shop.payment_instructions.as_ref()
+            && !self.order.is_external()
         {
             self.say_amount("mail-order-transfer", self.order.total - self.order.payment.deposit());
             self.body.push(Block::Lines(instructions.clone()));
@@ -245,7 +245,8 @@ impl<'a> Writer<'a> {
             self.body.insert(0, Block::Text(text!(self.locale, "mail-order-test")));
         }
         // A reservation is no contract, so there is nothing to withdraw from.
-        let of_reservation = self.order.is_uncommitted().then(|| self.shop.without_withdrawal());
+        let of_reservation =
+            if self.order.is_uncommitted() { Some(self.shop.without_withdrawal()) } else { None };
         Email::new(
             recipient,
             self.locale,

@@ -283,7 +283,7 @@ impl MailWorker {
     fn would_be_given_up(&self, effect: &Effect) -> bool {
         let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
         effect.give_up_at <= reported_by
-            && !self.node.read(|rows| rows.level() >= Level::SECOND).unwrap_or(false)
+            && !self.node.read(|rows| rows.level().has(Feature::OrderNotices)).unwrap_or(false)
     }
 
     /// Finishes a send attempt as `next` says: waits before a retry, or records the result in the

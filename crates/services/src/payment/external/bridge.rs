@@ -247,7 +247,10 @@ fn add_order(body: &mut Value, cart: &Cart, buyer: &Buyer) {
 
 /// Returns the amount in minor units, or `None` if it is in another currency.
 fn amount_in(money: &MoneyBody, currency: Currency) -> Option<i64> {
-    (money.currency == currency.as_str()).then_some(money.amount)
+    if money.currency != currency.as_str() {
+        return None;
+    }
+    Some(money.amount)
 }
 
 /// Returns the reply if its status is 200 or 201, and an error otherwise. A refusal is also

@@ -52,7 +52,10 @@ pub(in crate::payment) fn attempt_at(
     node: &Node,
     attempt: Option<LinkAttempt>,
 ) -> Option<LinkAttempt> {
-    attempt.filter(|_| node.read(View::level).is_ok_and(|it| it.has(Feature::PaymentGrace)))
+    if !node.read(View::level).is_ok_and(|it| it.has(Feature::PaymentGrace)) {
+        return None;
+    }
+    attempt
 }
 
 /// Returns the command that reports a link's state, together with its buyer's attempt if there is one.

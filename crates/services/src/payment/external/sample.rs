@@ -34,19 +34,21 @@ impl SampleSale {
             let product = rows.get::<Product>(variant.product)?;
             let is_shipped = !product.no_shipping;
             let own_tax = product.extra.tax_basis_points.or(profile.tax_basis_points);
+            let tax = if is_shipped { parcel_tax.or(own_tax) } else { own_tax };
             lines.push(CartLine {
                 sku: product.extra.sku.clone().unwrap_or_default(),
                 quantity: 1,
                 unit_price: variant.price.amount,
-                tax_basis_points: parcel_tax.filter(|_| is_shipped).or(own_tax).unwrap_or(0),
+                tax_basis_points: tax.unwrap_or(0),
             });
             let pool = rows.get::<Pool>(PoolId::Sale(id));
             units.push(pool.map_or(0, |it| it.balances.available + it.balances.held));
             has_parcel |= is_shipped;
         }
         let fee = ShippingFee::of(profile, country, Money { amount: sale.price.amount, currency });
-        let shipping = fee.ok().filter(|_| has_parcel).unwrap_or_default();
-        let address = country.filter(|_| has_parcel).map(|country| DeliveryAddress {
+        let shipping = if has_parcel { fee.unwrap_or_default() } else { ShippingFee::default() };
+        let destination = if has_parcel { country } else { None };
+        let address = destination.map(|country| DeliveryAddress {
             recipient: "firstcome test".to_owned(),
             country: Some(country.as_str().to_owned()),
             phone: String::new(),

@@ -131,7 +131,10 @@ impl Limiter {
     /// Returns a permit for a call of this kind, or `None` if the limiter has no capacity for it
     /// now.
     pub(super) fn try_permit(&self, kind: CallKind) -> Option<Permit<'_>> {
-        (self.room(kind) > 0).then(|| self.permit(kind))
+        if self.room(kind) <= 0 {
+            return None;
+        }
+        Some(self.permit(kind))
     }
 
     fn gate(&self, endpoint: &'static str) -> Arc<Pacer> {
@@ -254,7 +257,7 @@ impl Pace {
     /// Counts a request against the rate limit if it may be sent `now`. Otherwise the error is the
     /// earliest time to try again.
     fn take(&mut self, now: Instant) -> Result<(), Instant> {
-        let oldest = self.latest.front().filter(|_| self.latest.len() == self.per_second);
+        let oldest = if self.latest.len() == self.per_second { self.latest.front() } else { None };
         let at = oldest.map_or(self.next, |at| self.next.max(*at + SECOND.div_f64(HEADROOM)));
         if now < at {
             return Err(at);

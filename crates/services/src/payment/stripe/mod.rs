@@ -106,8 +106,13 @@ impl Gateway for Stripe {
             "COP" | "IDR" | "INR" => (1, i64::MAX),
             _ => (1, AMOUNT_MAX),
         };
-        let too_small = (amount < least).then_some(Unpayable::AmountTooSmall);
-        too_small.or((amount > most).then_some(Unpayable::AmountTooLarge))
+        if amount < least {
+            Some(Unpayable::AmountTooSmall)
+        } else if amount > most {
+            Some(Unpayable::AmountTooLarge)
+        } else {
+            None
+        }
     }
 
     fn checkout(&self, _: &Order) -> Option<Checkout> {
@@ -345,7 +350,8 @@ impl Gateway for Stripe {
             };
             let query = created_in(&period, "data.latest_charge");
             self.each(permit, INTENTS, &query, |intent: Intent| {
-                add(&intent, intent.is_disputed().then_some(Claim::Dispute(None)));
+                let claim = if intent.is_disputed() { Some(Claim::Dispute(None)) } else { None };
+                add(&intent, claim);
                 intent.id
             })
             .await?;
@@ -543,7 +549,10 @@ impl Stripe {
             for object in page.data {
                 cursor = Some(visit(object));
             }
-            let Some(cursor) = cursor.filter(|_| page.has_more) else { return Ok(()) };
+            let Some(cursor) = cursor else { return Ok(()) };
+            if !page.has_more {
+                return Ok(());
+            }
             next = format!("{query}&starting_after={}", name_in_path(&cursor)?);
         }
     }

@@ -127,7 +127,7 @@ impl Intent {
     /// positive amount.
     pub(super) fn taken(&self) -> Option<i64> {
         let amount = self.amount_received.unwrap_or(self.amount);
-        (self.status == "succeeded" && amount > 0).then_some(amount)
+        if self.status == "succeeded" && amount > 0 { Some(amount) } else { None }
     }
 
     /// Returns the total of the refunds that have not failed, in minor units.

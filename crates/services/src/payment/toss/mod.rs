@@ -60,7 +60,10 @@ type ApiResult<T = Payment> = Result<T, String>;
 
 impl Gateway for Toss {
     fn refusal(&self, total: Money) -> Option<Unpayable> {
-        (total.amount < AMOUNT_MIN).then_some(Unpayable::AmountTooSmall)
+        if total.amount >= AMOUNT_MIN {
+            return None;
+        }
+        Some(Unpayable::AmountTooSmall)
     }
 
     fn checkout(&self, order: &Order) -> Option<Checkout> {
@@ -409,8 +412,10 @@ fn cancel_path(name: &str) -> Result<String, CallError> {
 /// Returns `found` if it is in the order's currency. Otherwise fails, because the amounts cannot be
 /// compared and staff must check.
 fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, CallError> {
-    let is_same = found.currency == order.currency.as_str();
-    is_same.then_some(found).ok_or(CallError::refused("currency_differs"))
+    if found.currency != order.currency.as_str() {
+        return Err(CallError::refused("currency_differs"));
+    }
+    Ok(found)
 }
 
 /// Returns the path of one page of a period's transactions. Toss reads times without a zone as

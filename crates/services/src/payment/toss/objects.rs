@@ -140,7 +140,11 @@ impl Cancel {
             id: self.reason.as_ref().and_then(|reason| reason.parse().ok()),
             amount: self.amount,
             status,
-            failure_code: (status == RefundStatus::Failed).then(|| "aborted".to_owned()),
+            failure_code: if status == RefundStatus::Failed {
+                Some("aborted".to_owned())
+            } else {
+                None
+            },
         }
     }
 }
@@ -150,7 +154,10 @@ impl Transaction {
     pub(super) fn taken(&self) -> Option<Money> {
         let currency = Currency::new(&self.currency)?;
         let amount = self.amount.as_i64()?;
-        (self.status == "DONE").then_some(Money { amount, currency })
+        if self.status != "DONE" {
+            return None;
+        }
+        Some(Money { amount, currency })
     }
 }
 

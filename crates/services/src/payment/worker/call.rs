@@ -212,8 +212,10 @@ impl ProviderCall<'_> {
             (Progress::Authorized, Some(reference)) => {
                 Some(ProviderReport::Authorized { reference })
             }
-            _ => (statement.is_under_way && self.has(Feature::PaymentGrace))
-                .then_some(ProviderReport::UnderWay),
+            _ if statement.is_under_way && self.has(Feature::PaymentGrace) => {
+                Some(ProviderReport::UnderWay)
+            }
+            _ => None,
         };
         if let Some(progress) = progress
             && self.propose(self.report(progress)).await.is_none()
@@ -373,8 +375,11 @@ impl ProviderCall<'_> {
             Failure::Busy(Some(asked)) => asked,
             _ => Duration::from_millis(wait_ms(self.effect.attempts).unsigned_abs()),
         };
-        (is_refund && has_new_key(&self.effect) && !is_replayed(error.code))
-            .then_some(wait.min(KEEP_KEY_WAIT_MAX))
+        if is_refund && has_new_key(&self.effect) && !is_replayed(error.code) {
+            Some(wait.min(KEEP_KEY_WAIT_MAX))
+        } else {
+            None
+        }
     }
 
     async fn fail(&self, error: &CallError) {
@@ -522,7 +527,7 @@ impl ProviderCall<'_> {
     }
 
     fn is_level_1(&self) -> bool {
-        self.node.read(View::level).is_ok_and(|level| level < Level::SECOND)
+        self.node.read(View::level).is_ok_and(|level| !level.has(Feature::ProviderReports))
     }
 }
 

@@ -92,10 +92,14 @@ impl ProviderCall<'_> {
             .filter(|it| it.len() <= URL_BYTES_MAX)
             .and_then(WebUrl::parse)
             .map(|it| it.host().chars().take(NUMBER_CHARS_MAX).collect());
-        let url = key
-            .zip(url.filter(|_| seen.shop.is_some()))
-            .map(|(key, url)| key.seal_client_secret(self.order.payment_id(), &url));
-        let url = url.transpose().map_err(|_| NOT_READY)?;
+        // A URL whose host could not be read is not kept.
+        let url = match (key, url) {
+            (Some(key), Some(url)) if seen.shop.is_some() => {
+                let sealed = key.seal_client_secret(self.order.payment_id(), &url);
+                Some(sealed.map_err(|_| NOT_READY)?)
+            }
+            _ => None,
+        };
         if call == LinkCall::Open && seen.state == LinkState::Open {
             self.note_unusable_link(shop, external, &seen, url.is_some());
         }
@@ -105,7 +109,7 @@ impl ProviderCall<'_> {
 
     /// Records an incident if the buyer has been waiting long for their first link.
     fn note_long_wait(&self, shop: &OtherShop, external: &External) {
-        let asked_at = external.asked_at.filter(|_| external.links.len() == 1);
+        let asked_at = if external.links.len() == 1 { external.asked_at } else { None };
         if asked_at.is_some_and(|at| at.plus(LONG_WAIT_MS) < self.node.log_time()) {
             shop.own_notes().failed(WAIT, "over_3_minutes");
         }

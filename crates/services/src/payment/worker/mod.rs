@@ -134,7 +134,8 @@ impl PaymentWorker {
             && self.node.read(has_held).unwrap_or(false);
         let detail = "refunds that nobody asked for wait, because the bucket has not answered since \
                       the shop started";
-        self.node.set_condition(REFUNDS_WAITING, is_held.then(|| detail.to_owned()));
+        let condition = if is_held { Some(detail.to_owned()) } else { None };
+        self.node.set_condition(REFUNDS_WAITING, condition);
     }
 
     /// Selects the due provider calls that the limits allow, most urgent kind first, takes their
@@ -205,7 +206,11 @@ impl PaymentWorker {
                 continue;
             }
             let link = self.providers.link(provider);
-            let breaker = (room(provider) > 0).then(|| Attempt::begin(link.breaker(kind)).ok());
+            let breaker = if room(provider) > 0 {
+                Some(Attempt::begin(link.breaker(kind)).ok())
+            } else {
+                None
+            };
             let Some(breaker) = breaker.flatten() else {
                 if queue.is_some() {
                     return;

@@ -261,14 +261,21 @@ impl WooCommerce {
             let page = String::from_utf8_lossy(&reply.body).to_lowercase().replace('\'', "\"");
             if reply.status.is_success() && PAY_FORM_MARKS.iter().any(|it| page.contains(it)) {
                 let is_list_empty = page.contains(METHOD_LIST) && !page.contains(METHOD_INPUT);
-                return is_list_empty.then_some("no_payment_method");
+                return if is_list_empty { Some("no_payment_method") } else { None };
             }
             if PLACEHOLDER_MARKS.iter().any(|it| page.contains(it)) {
                 return Some("coming_soon");
             }
-            url = reply.location.filter(|_| reply.status.is_redirection()).and_then(|it| {
-                if it.starts_with('/') { Some(target.with_path(&it)) } else { WebUrl::parse(&it) }
-            });
+            url = match reply.location {
+                Some(location) if reply.status.is_redirection() => {
+                    if location.starts_with('/') {
+                        Some(target.with_path(&location))
+                    } else {
+                        WebUrl::parse(&location)
+                    }
+                }
+                _ => None,
+            };
         }
         Some("pay_page_unusable")
     }
@@ -290,7 +297,10 @@ fn price_warning(
     let currency = sale.cart.currency;
     let theirs =
         product.price_with_tax(currency, if includes_tax { 0 } else { line.tax_basis_points })?;
-    (theirs.abs_diff(line.unit_price) > 1).then(|| CheckoutFinding {
+    if theirs.abs_diff(line.unit_price) <= 1 {
+        return None;
+    }
+    Some(CheckoutFinding {
         total: Some(MoneyBody::of(theirs, currency)),
         expected_total: Some(MoneyBody::of(line.unit_price, currency)),
         ..CheckoutFinding::of("price_differs", Some(&line.sku))

@@ -118,9 +118,12 @@ impl Client {
             return first;
         }
         let second = send(!is_plain).await?;
-        let Some(body) = json_in(&second.body).filter(|_| !second.status.is_redirection()) else {
+        let Some(body) = json_in(&second.body) else {
             return first;
         };
+        if second.status.is_redirection() {
+            return first;
+        }
         // A server that ignores `rest_route` may answer with an error of its own in JSON.
         let is_api = second.status.is_success()
             || body["code"].as_str().is_some_and(|it| it.starts_with("woocommerce_"));
@@ -207,7 +210,10 @@ impl Client {
         let site = location.split('?').next()?.split("/wp-json").next()?.trim_end_matches('/');
         let is_same = target.has_server_of(self.http.url())
             && WebUrl::parse(site)?.path().trim_end_matches('/') == self.root;
-        (!is_same).then(|| site.chars().take(200).collect())
+        if is_same {
+            return None;
+        }
+        Some(site.chars().take(200).collect())
     }
 
     /// Records an incident about a rejected key, and returns the matching error.

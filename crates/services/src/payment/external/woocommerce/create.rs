@@ -194,8 +194,11 @@ impl WooCommerce {
         age_max: Duration,
     ) -> Result<Vec<Product>, CallError> {
         let known = self.products.lock().get(sku).filter(|it| it.0.elapsed() < age_max).cloned();
-        if let Some(known) = known.map(|it| it.1).or_else(|| sku.is_empty().then(Vec::new)) {
-            return Ok(known);
+        if let Some((_, products)) = known {
+            return Ok(products);
+        }
+        if sku.is_empty() {
+            return Ok(Vec::new());
         }
         let mut found: Vec<Product> = self.client.get(permit, "/products", &[("sku", sku)]).await?;
         // A comma separates SKUs in the filter.

@@ -77,7 +77,7 @@ impl WooCommerce {
         let state = found.state(link.phase.is_flagged());
         let total = found.total_in(order.currency);
         let reference = found.id.to_string();
-        let attempt = found.attempt().filter(|_| !link.phase.is_flagged());
+        let attempt = if !link.phase.is_flagged() { found.attempt() } else { None };
         let number = found.number.or_else(|| Some(reference.clone()));
         Ok(Answer {
             seen: ExternalOrderState { state, reference, number, total, shop: None },
@@ -210,7 +210,8 @@ impl WooCommerce {
         };
         // If the buyer paid just before the cancellation, the shop has their money, so the
         // cancellation is undone.
-        let before = canceled.status_before_cancellation().filter(|_| was_finished_meanwhile);
+        let before =
+            if was_finished_meanwhile { canceled.status_before_cancellation() } else { None };
         match before.filter(|status| *status != "on-hold" || stays_open_for_transfer) {
             Some(status) => self.set_status(permit, canceled.id, status).await,
             None => Ok(canceled),

@@ -92,7 +92,10 @@ impl WooOrder {
 
     /// Returns the order's total in minor units; `None` if it is unreadable or in another currency.
     pub(super) fn total_in(&self, currency: Currency) -> Option<i64> {
-        let total = self.total.as_ref().filter(|_| self.currency == currency.as_str())?;
+        let total = self.total.as_ref()?;
+        if self.currency != currency.as_str() {
+            return None;
+        }
         price::read_plain(total, Some(currency)).ok().map(|it| it.amount)
     }
 
@@ -119,7 +122,8 @@ impl WooOrder {
         match self.payment_method.as_deref().unwrap_or_default() {
             _ if self.status != "cancelled" => None,
             method if self.date_paid.is_some() || method == "cod" => Some("processing"),
-            method => TRANSFER_GATEWAYS.contains(&method).then_some("on-hold"),
+            method if TRANSFER_GATEWAYS.contains(&method) => Some("on-hold"),
+            _ => None,
         }
     }
 }

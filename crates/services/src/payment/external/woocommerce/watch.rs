@@ -128,7 +128,10 @@ async fn poll_changes(
 async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<String> {
     let all = shop.client.get_optional(permit, "/orders/statuses", &[]).await;
     let all: Vec<_> = all.as_array()?.iter().filter_map(|it| it["slug"].as_str()).collect();
-    all.iter().any(|it| !OWN_STATUSES.contains(it)).then(|| all.join(","))
+    if !all.iter().any(|it| !OWN_STATUSES.contains(it)) {
+        return None;
+    }
+    Some(all.join(","))
 }
 
 /// How an order in WooCommerce relates to our records.
