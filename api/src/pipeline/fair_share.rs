@@ -7,7 +7,7 @@ use firstcome_http::PeerAddress;
 use http::Request;
 
 use super::direct::Endpoints;
-use super::{priority, standing};
+use super::{priority, request_state};
 use crate::limit::key::Client;
 use crate::limit::kind::Budget;
 use crate::server::startup_gate;
@@ -40,5 +40,5 @@ pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Re
         false
     };
     // Boxed, because this future is large and would be copied by each one that wraps it.
-    standing::run(network, is_load, Box::pin(endpoints.respond(request))).await
+    request_state::run(network, is_load, Box::pin(endpoints.respond(request))).await
 }

@@ -19,8 +19,8 @@ mod master_key;
 mod polling;
 pub(crate) mod priority;
 mod rate_limits;
+pub(crate) mod request_state;
 pub(crate) mod seeded;
-pub(crate) mod standing;
 mod stored_response;
 
 use std::panic::AssertUnwindSafe;
@@ -108,7 +108,7 @@ pub(crate) async fn serve(
         let (mut call, place, _room) = admitted?;
         known.leaves_body = !body.is_end_stream();
         let budget = route.budget.reserved_if(known.is_first);
-        let enter = || app.budgets.enter(budget, standing::holder(call.caller));
+        let enter = || app.budgets.enter(budget, request_state::holder(call.caller));
         let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
         known.leaves_body = false;
         if route.body().is_none() {
@@ -257,7 +257,7 @@ async fn admit<'a>(
     body_size: Result<usize, Problem>,
     known: &mut ResponseContext<'a>,
 ) -> Result<(Call, Permit, Permit), Problem> {
-    standing::count_load(app);
+    request_state::count_load(app);
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let visit = parts.extensions.get::<Priority>().copied();
     known.limits.check_client(app, route, (peer, &parts.headers), visit)?;
@@ -275,14 +275,14 @@ async fn admit<'a>(
     };
     known.is_first = matches!(priority, Priority::First(_));
     if known.is_first || route.is_protected() || caller.is_some_and(Caller::is_staff) {
-        standing::protect();
+        request_state::protect();
     }
     known.is_direct_poll = route.is_polled
         && visit.is_none()
         && caller.is_none()
         && polling::is_direct(app, peer, &parts.headers);
     let body_size = body_size?;
-    let holder = standing::holder(caller);
+    let holder = request_state::holder(caller);
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key_rule())?;
     if route.operation.is_staff_write()
@@ -597,7 +597,7 @@ fn success(
         let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
         let takes_memory = is_read && !answer.body.is_static();
         let body = sent.accept.grant(&mut response, answer.body);
-        let holder = standing::holder(known.caller);
+        let holder = request_state::holder(known.caller);
         Body::from(if takes_memory { app.budgets.unsent(body, holder)? } else { body })
     };
     Ok(response)

@@ -13,7 +13,7 @@ use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use http::HeaderMap;
 
-use super::{bearer, identity, standing};
+use super::{bearer, identity, request_state};
 use crate::app::App;
 use crate::caller::Caller;
 use crate::limit::kind::Budget;
@@ -31,8 +31,8 @@ pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Turn {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
     let mut permit = None;
     if has_session {
-        standing::protect();
-        permit = app.budgets.queue_buy_form(standing::holder(None)).await;
+        request_state::protect();
+        permit = app.budgets.queue_buy_form(request_state::holder(None)).await;
     }
     Turn { priority: queue_form(app, has_session).await, permit: Box::new(permit) }
 }
@@ -51,7 +51,7 @@ pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
 /// that of a purchase with a session, or else that of an anonymous reader.
 async fn queue_form(app: &App, has_session: bool) -> Priority {
     let shedder = &app.options.shedder;
-    standing::count_load(app);
+    request_state::count_load(app);
     if has_session {
         shedder.queue_purchase().await;
         Priority::Purchase
@@ -65,7 +65,7 @@ async fn queue_form(app: &App, has_session: bool) -> Priority {
 /// `None` if it is shed.
 pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> {
     let shedder = &app.options.shedder;
-    standing::count_load(app);
+    request_state::count_load(app);
     let caller = caller_of(app, tokens).await;
     let mut priority = rank(app, caller);
     let mut is_shed = false;
@@ -91,7 +91,7 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
 /// refused.
 pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     let shedder = &app.options.shedder;
-    standing::count_load(app);
+    request_state::count_load(app);
     if !shedder.slows_watchers() {
         return;
     }
@@ -174,7 +174,7 @@ fn rank(app: &App, caller: Option<Caller>) -> Priority {
     });
     if matches!(rank, Ok(Priority::First(_))) {
         app.options.shedder.note_top_priority();
-        standing::protect();
+        request_state::protect();
     }
     rank.unwrap_or(Priority::Watcher)
 }

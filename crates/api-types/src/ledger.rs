@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::rfc3339;
-use crate::words::{self, actor_text, bucket_word, pool_text};
+use crate::words::{self, actor_text, pool_text, stock_account_word};
 
 /// One movement of units.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -46,8 +46,8 @@ impl LedgerRowBody {
             pool: pool_text(row.key.pool),
             revision: row.key.revision.get(),
             offset: row.key.offset,
-            from: bucket_word(row.movement.from),
-            to: bucket_word(row.movement.to),
+            from: stock_account_word(row.movement.from),
+            to: stock_account_word(row.movement.to),
             quantity: row.movement.quantity,
             reason: row.movement.reason.as_str().into(),
             order_id: row.order.map(|id| id.to_string()),

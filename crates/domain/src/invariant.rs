@@ -54,7 +54,7 @@ use crate::registry::Declared;
 use crate::restore::{Restored, StaleData};
 use crate::sale::row::Sale;
 use crate::session::row::{Session, SessionKind};
-use crate::stock::row::{Bucket, Pool, PoolId, Usage};
+use crate::stock::row::{Pool, PoolId, UnitState, Usage};
 use crate::user::row::User;
 use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::WaitlistEntry;
@@ -155,7 +155,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
 /// Sums per pool; signed and wide, so that a wrong state cannot overflow them.
 #[derive(Clone, Copy, Default)]
 struct PoolSums {
-    /// Net flow into each bucket, according to the ledger.
+    /// Net flow into each state, according to the ledger.
     available: i128,
     held: i128,
     sold: i128,
@@ -262,38 +262,38 @@ impl Check {
 
     fn entry(&mut self, row: &LedgerEntry) {
         let quantity = i128::from(row.movement.quantity);
-        for (bucket, change) in
+        for (state, change) in
             [(row.movement.from, quantity.saturating_neg()), (row.movement.to, quantity)]
         {
             let sums = self.sums.entry(row.pool).or_default();
-            let (sum, change) = match bucket {
-                Bucket::Outside => (&mut sums.stocked, change.saturating_neg()),
-                Bucket::Available => (&mut sums.available, change),
-                Bucket::Held => (&mut sums.held, change),
-                Bucket::Sold => (&mut sums.sold, change),
-                Bucket::Scrapped => (&mut sums.scrapped, change),
+            let (sum, change) = match state {
+                UnitState::Outside => (&mut sums.stocked, change.saturating_neg()),
+                UnitState::Available => (&mut sums.available, change),
+                UnitState::Held => (&mut sums.held, change),
+                UnitState::Sold => (&mut sums.sold, change),
+                UnitState::Scrapped => (&mut sums.scrapped, change),
             };
             *sum = sum.saturating_add(change);
             if let Some(order) = row.order {
-                self.order_units((order, row.pool), bucket, change);
+                self.order_units((order, row.pool), state, change);
             }
         }
     }
 
     /// Adds `change` to the units that the ledger attributes to an order in a pool. Only held and
-    /// sold units belong to an order; units in other buckets belong to none.
-    fn order_units(&mut self, key: (OrderId, PoolId), bucket: Bucket, change: i128) {
-        match bucket {
-            Bucket::Held => {
+    /// sold units belong to an order; units in other states belong to none.
+    fn order_units(&mut self, key: (OrderId, PoolId), state: UnitState, change: i128) {
+        match state {
+            UnitState::Held => {
                 let units = self.units.entry(key).or_default();
                 units.held = units.held.saturating_add(change);
                 units.ever_held = units.ever_held.saturating_add(change.max(0));
             }
-            Bucket::Sold => {
+            UnitState::Sold => {
                 let units = self.units.entry(key).or_default();
                 units.sold = units.sold.saturating_add(change);
             }
-            Bucket::Outside | Bucket::Available | Bucket::Scrapped => {}
+            UnitState::Outside | UnitState::Available | UnitState::Scrapped => {}
         }
     }
 
@@ -624,14 +624,14 @@ impl Check {
         self.require(stocked == sums.stocked, Rule::S1, || {
             format!("{id:?} counts {stocked}, but {} came in and stayed", sums.stocked)
         });
-        for (bucket, counted, in_ledger) in [
+        for (state, counted, in_ledger) in [
             ("available", available, sums.available),
             ("held", held, sums.held),
             ("sold", sold, sums.sold),
             ("scrapped", scrapped, sums.scrapped),
         ] {
             self.require(counted == in_ledger, Rule::S2, || {
-                format!("{id:?} counts {counted} {bucket}, the ledger {in_ledger}")
+                format!("{id:?} counts {counted} {state}, the ledger {in_ledger}")
             });
         }
         let waiting = self.lines.remove(&id).map_or(0, |line| line.entries);

@@ -62,6 +62,8 @@
 //! | shop | the shop's public profile, with its shipping rules and tax rate |
 //! | product | an item with a price and general stock |
 //! | sale | a limited offer of one product |
+//! | drop | a sale together with its product, as the console and the manual call it |
+//! | discontinued | taken off sale; a command's flag and the manual also say "withdrawn" |
 //! | window | the time in which a sale is open: `opens_at <= now < closes_at` |
 //! | variant | a product that is one size or colour of another product |
 //! | parent | the product, or the sale, that groups several variants |
@@ -70,9 +72,9 @@
 //! | image | an uploaded picture, named by its hash |
 //! | unit | one countable piece of stock |
 //! | pool | the stock of one product or one sale |
-//! | bucket | the state of a unit: available, held, sold or scrapped |
-//! | balance (stock) | the number of units in one bucket |
-//! | movement | units going from one bucket to another |
+//! | unit state | where a unit is: available, held, sold or scrapped; "account" in the API's ledger |
+//! | balance (stock) | the number of units in one state |
+//! | movement | units going from one state to another |
 //! | ledger | the append-only list of movements |
 //! | usage | the units of a whole sale that one customer holds or has bought |
 //!
@@ -86,6 +88,7 @@
 //! | order number | the short name of an order, for people |
 //! | hold | the units that an unpaid order sets aside; it has no row of its own |
 //! | reservation | an unpaid order that does not bind its buyer yet |
+//! | short hold | the early deadline of a reservation from the storefront |
 //! | commitment | the step by which a buyer makes a reservation binding |
 //! | `pay_by` | the time at which an unpaid order expires |
 //! | extension | a later payment deadline |
@@ -94,6 +97,7 @@
 //! | concern | a reason why an order needs the attention of staff |
 //! | address | a shipping address, saved or sent with an order; always sealed |
 //! | label | a shipping label, assumed to exist once the address was exported for one |
+//! | being packed | a paid order whose slip or label exists, so that only staff can cancel it |
 //! | handed over | fulfilled without a parcel, as with a pickup |
 //! | wishlist | the products and sales that a customer keeps for later |
 //! | cart | the storefront's name for the wishlist; it holds no units |
@@ -134,6 +138,7 @@
 //! | transfer | a bank transfer that staff have recorded for an order |
 //! | balance (order) | the record of an order's transfers, and of where that money is now |
 //! | deposit | the money transferred so far for an order that is still unpaid |
+//! | statement | a file from the bank, whose lines become transfers |
 //! | waiver | accepting less than the total as full payment |
 //! | reversal (transfer) | undoing a transfer that staff recorded by mistake |
 //! | carry-over | moving an ended order's transfers to the order that reinstates it |
@@ -173,6 +178,25 @@
 //! | webhook | an endpoint of the shop's own server that receives events |
 //! | delivery | one attempt to send an event to a webhook |
 //!
+//! ## The cluster
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | node | one running `firstcome` server |
+//! | host | the machine of a node |
+//! | member | a node that the cluster has given an id; a voter or a learner |
+//! | founder | a node that the settings list for forming a new cluster |
+//! | roster | a member's answer to a node that asks who belongs to the cluster |
+//! | clearance | a starting node's wait until its peers have confirmed that its data is current |
+//! | peer state | what one node remembers of another's log, and tells it on each new connection |
+//! | mode | a reason why a node cannot do all of its work, with a list of what it forbids |
+//! | drained | taken out of service by an operator or by SIGTERM |
+//! | quarantined | still running, but without Raft, because its files are damaged or gone |
+//! | repair | leaving the cluster with damaged data, and joining again under a new id |
+//! | scrub | reading all of a node's files to verify their checksums |
+//! | checkpoint | writing the rows that changed in memory to the state file |
+//! | snapshot | a copy of all rows, which the leader sends to a node that is too far behind |
+//!
 //! ## Operations
 //!
 //! | Term | Meaning |
@@ -190,10 +214,15 @@
 //! | hold (restore) | the pause of sales and effects after a restore, until an operator ends it |
 //! | incarnation | one history of a cluster; each restore or recovery starts a new one |
 //! | reopening | the check of a restored shop against its providers and its bucket, which ends the hold |
+//! | bucket | the S3 store that gets the backups, the log and the claims |
+//! | gate | the wait for a round before the shop moves money, mails about an order or draws |
 //! | claim | a file in the bucket that names the current incarnation, or the leader that writes its log |
+//! | retraction | deleting a claim of one's own |
+//! | listing | what one list of the bucket's files shows about the claims, backups and log |
 //! | fencing | closing a host once it sees a later claim than its own |
 //! | round | one upload of the log to the bucket, followed by one list of the claims |
 //! | clone | a running copy of a one-node cluster, which could sell the same stock again |
+//! | leader job | periodic work that only the leader does, one bounded step at a time |
 //! | budget | the limit on how many requests of one kind a node has in flight |
 //! | visit | one request for a page, with the API calls that it makes |
 //! | watcher | a visitor who is not staff, a winner or purchasing; refused first under load |

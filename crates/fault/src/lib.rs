@@ -213,7 +213,7 @@ named! {
         /// A reopening calls the provider before it records the refund.
         RefundBeforeRecord = "refund_before_record",
         /// A refused reopening leaves its claim in the bucket.
-        ClaimNotWithdrawn = "claim_not_withdrawn",
+        ClaimNotRetracted = "claim_not_retracted",
         /// A shop that has reopened without its bucket never compares itself with it.
         ComparisonForgotten = "comparison_forgotten",
         /// An order ends while our own backlog keeps its link open.

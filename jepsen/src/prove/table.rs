@@ -293,7 +293,7 @@ pub const ROWS: &[Row] = &[
     bucket("closing_bucket_accepted", Nemesis::Staging, "stays_open"),
     bucket("unread_bucket_is_empty", Nemesis::OlderBackup, "kept"),
     bucket("comparison_forgotten", Nemesis::BlindReopening, "not_lost"),
-    bucket("claim_not_withdrawn", Nemesis::RefusedReopening, "stays_open"),
+    bucket("claim_not_retracted", Nemesis::RefusedReopening, "stays_open"),
     bucket("refund_before_record", Nemesis::Interrupted, "same_ending"),
     services("empty_page_ends_list", "backup::bucket::tests::an_empty_page_does_not_end_a_list"),
     Row {

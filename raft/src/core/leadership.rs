@@ -49,8 +49,8 @@ pub(crate) struct Leadership {
     has_given_way: AtomicBool,
     /// Whether this node must not act as the leader: see [`crate::membership::clone_check`].
     is_suspended: AtomicBool,
-    /// Whether Raft was stopped in a node that is still running: see `Core::withdraw`.
-    has_withdrawn: AtomicBool,
+    /// Whether Raft was stopped in a node that is still running: see `Core::quarantine`.
+    is_quarantined: AtomicBool,
     /// Whether this node has sound links to a majority.
     is_connected: AtomicBool,
     /// Whether the node that this one follows says that it has lost its majority.
@@ -77,7 +77,7 @@ impl Leadership {
             asked_term: AtomicU64::new(0),
             has_given_way: AtomicBool::new(false),
             is_suspended: AtomicBool::new(false),
-            has_withdrawn: AtomicBool::new(false),
+            is_quarantined: AtomicBool::new(false),
             is_connected: AtomicBool::new(true),
             follows_minority: AtomicBool::new(false),
             disconnected: Notify::new(),
@@ -183,13 +183,13 @@ impl Leadership {
         self.is_suspended.store(is_suspended, Ordering::Relaxed);
     }
 
-    pub(crate) fn has_withdrawn(&self) -> bool {
-        self.has_withdrawn.load(Ordering::Relaxed)
+    pub(crate) fn is_quarantined(&self) -> bool {
+        self.is_quarantined.load(Ordering::Relaxed)
     }
 
     /// Makes this node know no leader from now on.
-    pub(crate) fn withdraw(&self) {
-        self.has_withdrawn.store(true, Ordering::Relaxed);
+    pub(crate) fn quarantine(&self) {
+        self.is_quarantined.store(true, Ordering::Relaxed);
         self.set_connected(false);
     }
 
@@ -240,7 +240,7 @@ impl Leadership {
     pub(crate) fn leader_within(&self, span: Duration) -> Option<u64> {
         let metrics = self.metrics.borrow_watched();
         let leader = metrics.current_leader?;
-        if self.has_withdrawn() {
+        if self.is_quarantined() {
             return None;
         }
         let heard = if leader == self.id {
@@ -258,7 +258,7 @@ impl Leadership {
     /// majority.
     pub(crate) fn is_leader(&self) -> bool {
         !self.is_suspended()
-            && !self.has_withdrawn()
+            && !self.is_quarantined()
             && self.metrics.borrow_watched().current_leader == Some(self.id)
     }
 

@@ -140,10 +140,10 @@ impl Core {
 
     /// Stops Raft and closes the peer port for good, so that this node neither votes nor confirms
     /// anything. Its rows can still be read, and saved as a backup.
-    pub(crate) async fn withdraw(&self) {
+    pub(crate) async fn quarantine(&self) {
         self.member_tasks.lock().iter().for_each(AbortHandle::abort);
-        self.leadership.withdraw();
-        self.memory.has_withdrawn.store(true, Ordering::Relaxed);
+        self.leadership.quarantine();
+        self.memory.is_quarantined.store(true, Ordering::Relaxed);
         drop(tokio::time::timeout(self.options.rpc_timeout, self.raft.shutdown()).await);
     }
 

@@ -29,9 +29,9 @@ impl Core {
         match mode {
             Mode::Stopping => self.admission.is_draining(),
             Mode::Drained => self.health.is_drained(),
-            // A write may find the loss up to a second before the node withdraws.
-            Mode::Withdrawn => {
-                self.leadership.has_withdrawn() || self.log.loss_detector().has_found_loss()
+            // A write may find the loss up to a second before the node is quarantined.
+            Mode::Quarantined => {
+                self.leadership.is_quarantined() || self.log.loss_detector().has_found_loss()
             }
             Mode::Cloned => self.leadership.is_suspended(),
             Mode::Leaderless => self.why_leaderless().is_some(),
@@ -58,7 +58,7 @@ impl Core {
     pub(crate) fn describe(&self, mode: Mode) -> String {
         let text = match mode {
             Mode::Stopping | Mode::Drained => "draining",
-            Mode::Withdrawn => "its files are damaged or gone",
+            Mode::Quarantined => "its files are damaged or gone",
             Mode::Cloned => "it may be the copy of another host",
             Mode::Leaderless => self.why_leaderless().unwrap_or("no leader is known"),
             Mode::Lagging => &format!("{} decided entries are not applied yet", self.unapplied()),

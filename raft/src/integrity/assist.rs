@@ -12,8 +12,7 @@ use crate::interface::plan::MembershipChange;
 use crate::membership::admin;
 use crate::monitor::report;
 use crate::network::protocol::{
-    AdminRequest, BootstrapReply, REMOVED_BY_OPERATOR, Recollection, RepairRequest, RepairStep,
-    Roster,
+    AdminRequest, BootstrapReply, PeerState, REMOVED_BY_OPERATOR, RepairRequest, RepairStep, Roster,
 };
 use crate::read_index;
 
@@ -49,7 +48,7 @@ pub(crate) async fn reply(
     certified: Option<u64>,
 ) -> BootstrapReply {
     match carry_out(core, request, certified).await {
-        Ok(roster) => BootstrapReply::Standing(roster),
+        Ok(roster) => BootstrapReply::Roster(roster),
         Err(refusal) => BootstrapReply::Refused(refusal.to_string()),
     }
 }
@@ -60,22 +59,21 @@ async fn carry_out(
     request: &RepairRequest,
     certified: Option<u64>,
 ) -> Result<Roster, Refusal> {
-    let standing = standing(core.roster(), request);
+    let known = roster_for(core.roster(), request);
     if request.cluster.as_ref().is_some_and(|(uuid, _)| *uuid != core.identity.cluster_uuid) {
         return Err(Refusal::OtherCluster(core.identity.cluster_uuid.clone()));
     }
-    if certified.is_some() && (certified != standing.node_id || request.step == RepairStep::Remove)
-    {
+    if certified.is_some() && (certified != known.node_id || request.step == RepairStep::Remove) {
         return Err(Refusal::Certificate);
     }
-    if let Some(id) = standing.node_id
+    if let Some(id) = known.node_id
         && !hear_member(core, id, request)
     {
         return Err(Refusal::Outdated);
     }
-    rejoining::record(core, request, standing.node_id).await;
+    rejoining::record(core, request, known.node_id).await;
     match request.step {
-        RepairStep::Report => Ok(standing),
+        RepairStep::Report => Ok(known),
         RepairStep::Confirm => confirm(core, request).await,
         RepairStep::Remove => remove(core, request).await,
     }
@@ -85,7 +83,7 @@ async fn carry_out(
 /// data. Returns `false` if this node is out of date, or if the member has entries that it has lost.
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
-    let is_current = core.memory.compare(id, &Recollection { reported, ..Recollection::default() });
+    let is_current = core.memory.compare(id, &PeerState { reported, ..PeerState::default() });
     let conflict = request.committed.filter(|it| core.applied.history.contradicts(it.into_raft()));
     match (request.damage.clone(), conflict) {
         (Some((DamageKind::Corrupt | DamageKind::Forgotten, _)) | None, Some(last)) => {
@@ -104,7 +102,7 @@ fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
 
 /// Returns `roster` with the caller's member id, or with none if the caller is not a member. It is
 /// also found by its name and address, because it may have lost its id or remember an earlier one.
-fn standing(roster: Roster, caller: &RepairRequest) -> Roster {
+fn roster_for(roster: Roster, caller: &RepairRequest) -> Roster {
     let shares_history = caller.cluster.is_none() || caller.cluster == roster.cluster;
     let mut named =
         roster.members.iter().filter(|(_, it)| shares_history && it.name == caller.name);
@@ -125,11 +123,11 @@ async fn confirm(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Re
         return Err(Refusal::Disputed);
     }
     let meta = core.meta().map_err(|_| Refusal::FilesLost)?;
-    let standing = standing(core.roster_of(&meta.stored_membership()), request);
-    match standing.node_id {
+    let known = roster_for(core.roster_of(&meta.stored_membership()), request);
+    match known.node_id {
         Some(id) if report::of_member(core, id).await.is_some() => Err(Refusal::MemberRuns(id)),
         None if is_removed_by_operator(core, request).await? => Err(Refusal::RemovedByOperator),
-        _ => Ok(standing),
+        _ => Ok(known),
     }
 }
 

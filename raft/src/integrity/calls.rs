@@ -70,7 +70,7 @@ impl Call<'_> {
         });
         let peer = Peer { name: String::new(), api: String::new(), peer: address };
         let answer = match bootstrap::contact(self.options, &peer, &request).await {
-            Ok(BootstrapReply::Standing(roster)) => return Ok(roster),
+            Ok(BootstrapReply::Roster(roster)) => return Ok(roster),
             Ok(BootstrapReply::Refused(why)) if why == REMOVED_BY_OPERATOR => {
                 return Err(Unconfirmed::Removed);
             }

@@ -45,7 +45,7 @@ async fn record_failure(core: &Core) -> bool {
         return after_removal(&core.options, core.roster(), now_ms).await;
     }
     if exit_code == exit::IO && core.options.repair {
-        core.withdraw().await;
+        core.quarantine().await;
         return after_io_error(&core.options, core.roster(), now_ms).await;
     }
     let Some(kind) = core.fatal.damage() else { return false };
@@ -56,7 +56,7 @@ async fn record_failure(core: &Core) -> bool {
         // Earlier releases know only this mark.
         core.forbid_restart(IdentityState::Diverged);
     }
-    core.withdraw().await;
+    core.quarantine().await;
     decide_repair(&core.options, &record).await
 }
 

@@ -1,6 +1,6 @@
 //! Notices that the log or a database was deleted, replaced or cut short under the running node.
 //!
-//! The node then withdraws at once, because nothing that it confirms would survive a restart. But its
+//! The node is then quarantined at once, because nothing that it confirms would survive a restart. But its
 //! open files may be the last copy of the shop, so it ends only when a majority works without it.
 
 use std::sync::Arc;
@@ -18,7 +18,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// Long enough for the other nodes to notice that they have lost their files too.
 const PEER_PAUSE: Duration = Duration::from_secs(2);
 
-/// Checks the node's open files every second. Once one is lost, withdraws the node from its cluster,
+/// Checks the node's open files every second. Once one is lost, quarantines the node,
 /// and makes it fail as soon as the other nodes have a majority.
 pub(crate) async fn run(core: Arc<Core>) {
     let error = wait_for_loss(&core).await;
@@ -28,7 +28,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     );
     tracing::error!("{text}");
     core.health.set_condition(DATA_DAMAGED, Some(text.clone()));
-    core.withdraw().await;
+    core.quarantine().await;
     let roster = core.roster();
     let mut call = Call { options: &core.options, roster: &roster, damage: None, committed: None };
     loop {

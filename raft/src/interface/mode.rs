@@ -13,7 +13,7 @@ pub enum Mode {
     /// An operator has taken it out of service.
     Drained,
     /// It has stopped taking part because of its files. It may hold the last copy.
-    Withdrawn,
+    Quarantined,
     /// It is, or may still turn out to be, the copy of a member that runs elsewhere.
     Cloned,
     /// It reaches no leader that commits, or has just given up leadership over a fault.
@@ -66,7 +66,7 @@ impl Mode {
     pub const ALL: [Self; 14] = [
         Self::Stopping,
         Self::Drained,
-        Self::Withdrawn,
+        Self::Quarantined,
         Self::Cloned,
         Self::Leaderless,
         Self::Lagging,
@@ -91,7 +91,7 @@ impl Mode {
             // A node that is being repaired must count as healthy, or it could never be promoted.
             Self::Drained | Self::Forming | Self::Repairing => &[TakeTraffic],
             // These still back up, because their data may be all that is left.
-            Self::Withdrawn | Self::Leaderless | Self::CatchingUp => {
+            Self::Quarantined | Self::Leaderless | Self::CatchingUp => {
                 &[TakeTraffic, CountAsHealthy, Serve]
             }
             Self::Cloned => &[TakeTraffic, CountAsHealthy, Serve, BackUp, DeleteBackups],

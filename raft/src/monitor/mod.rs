@@ -2,7 +2,7 @@
 
 pub(crate) mod hash_check;
 pub(crate) mod metrics;
+pub(crate) mod other_sellers;
 pub(crate) mod pings;
 pub(crate) mod progress;
 pub(crate) mod report;
-pub(crate) mod standing;

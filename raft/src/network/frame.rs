@@ -26,7 +26,7 @@ use crate::format::entry::Entry;
 use crate::format::stored::Vote;
 use crate::format::type_config::AppendRequest;
 use crate::network::protocol::{
-    AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, Recollection, Request, Response,
+    AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, PeerState, Request, Response,
     SnapshotHeader,
 };
 
@@ -52,14 +52,7 @@ macro_rules! one_encoded_value {
     )*};
 }
 
-one_encoded_value!(
-    BootstrapRequest,
-    BootstrapReply,
-    AppendReply,
-    Recollection,
-    SnapshotHeader,
-    Vote
-);
+one_encoded_value!(BootstrapRequest, BootstrapReply, AppendReply, PeerState, SnapshotHeader, Vote);
 
 const LENGTH_BYTES: usize = 4;
 

@@ -20,7 +20,7 @@ use crate::format::stored::{LogId, Vote};
 use crate::format::types;
 use crate::interface::fatal::{DamageKind, FatalErrorSlot};
 use crate::interface::status::Rejoining;
-use crate::network::protocol::{Position, Recollection, Roster};
+use crate::network::protocol::{PeerState, Position, Roster};
 use crate::store::applied::AppliedIndex;
 use crate::store::state_machine::meta_of;
 
@@ -76,7 +76,7 @@ pub(crate) struct PeerMemory {
     /// The last index that each follower has acknowledged, with this leader's vote at that time. It
     /// is not stored, because a leader that restarts begins a new term.
     acknowledged: Mutex<BTreeMap<u64, (Vote, u64)>>,
-    pub(crate) has_withdrawn: AtomicBool,
+    pub(crate) is_quarantined: AtomicBool,
 }
 
 impl PeerMemory {
@@ -90,7 +90,7 @@ impl PeerMemory {
             applied.history.add_start(id.into_raft());
         }
         let remembered = Mutex::new(remembered);
-        let has_withdrawn = AtomicBool::new(false);
+        let is_quarantined = AtomicBool::new(false);
         Self {
             log,
             state,
@@ -98,7 +98,7 @@ impl PeerMemory {
             fatal,
             remembered,
             acknowledged: Mutex::default(),
-            has_withdrawn,
+            is_quarantined,
         }
     }
 
@@ -184,18 +184,18 @@ impl PeerMemory {
     }
 
     /// Returns what member `id` is told on a new connection.
-    pub(crate) fn recollection(&self, id: u64) -> Recollection {
+    pub(crate) fn peer_state(&self, id: u64) -> PeerState {
         let takes_part =
-            !self.has_withdrawn.load(Ordering::Relaxed) && self.fatal.damage().is_none();
+            !self.is_quarantined.load(Ordering::Relaxed) && self.fatal.damage().is_none();
         let reported = self.remembered.lock().positions.get(&id).copied().unwrap_or_default();
         let acknowledged = self.acknowledged.lock().get(&id).copied();
         let own = if takes_part { Some(self.own_position()) } else { None };
-        Recollection { own, reported, acknowledged, leader_starts: self.leader_starts() }
+        PeerState { own, reported, acknowledged, leader_starts: self.leader_starts() }
     }
 
     /// Compares this node's data with what member `from` remembers of it. If the data is older or
     /// conflicts, stops this node and returns an error.
-    pub(crate) fn compare(&self, from: u64, told: &Recollection) -> io::Result<()> {
+    pub(crate) fn compare(&self, from: u64, told: &PeerState) -> io::Result<()> {
         if let Some(position) = told.own {
             self.record_position(from, position);
         }
@@ -215,7 +215,7 @@ impl PeerMemory {
 
     /// Describes the term, checkpoint or entry that a member remembers of this node, but that this
     /// node does not have. Returns `None` if nothing is missing.
-    fn loss(&self, told: &Recollection) -> Option<String> {
+    fn loss(&self, told: &PeerState) -> Option<String> {
         let own = self.own_position();
         let Position { term, checkpoint } = told.reported;
         if (own.term < term || own.checkpoint < checkpoint) && !armed(Bug::RollbackUnnoticed) {

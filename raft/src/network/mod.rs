@@ -128,7 +128,7 @@ impl Dialer {
                 self.incompatible_peers.remove(to);
                 let memory = self.memory.upgrade();
                 memory.as_ref().map_or(Ok(()), |it| it.compare(to, &told))?;
-                let own = memory.map_or_default(|it| it.recollection(to));
+                let own = memory.map_or_default(|it| it.peer_state(to));
                 writer.write_within(&own, self.connect_timeout).await?;
                 Ok((reader, writer))
             }

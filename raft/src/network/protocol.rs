@@ -69,8 +69,8 @@ pub(crate) enum Welcome {
     Removed,
     /// The cluster was recovered without the dialler; closes.
     Superseded,
-    /// As `Yes`. The dialler must send its own [`Recollection`] before anything else.
-    Remembers(Recollection),
+    /// As `Yes`. The dialler must send its own [`PeerState`] before anything else.
+    Remembers(PeerState),
 }
 
 /// What a member has made durable. Neither number ever goes down, not even in a power cut.
@@ -82,8 +82,8 @@ pub(crate) struct Position {
 
 /// What one end of a new connection knows: see [`crate::network::memory`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Recollection {
-    /// The sender's own position; `None` if it has withdrawn from the cluster.
+pub(crate) struct PeerState {
+    /// The sender's own position; `None` if it is quarantined.
     pub(crate) own: Option<Position>,
     /// The highest position that the receiver has reported.
     pub(crate) reported: Position,
@@ -337,7 +337,7 @@ pub(crate) enum BootstrapRequest {
     Adopt { cluster_uuid: String, incarnation: u32, node_id: u64, name: String },
     /// Have your leader add me. The answer is `Adopted`, `Refused` or `Later`.
     Join { cluster_name: String, address: Address },
-    /// My data is damaged. The answer is `Standing`, `Refused` or `Later`.
+    /// My data is damaged. The answer is `Roster`, `Refused` or `Later`.
     Repair(RepairRequest),
     /// My shop runs without you, and I am at this peer address. The answer is that to `Probe`.
     Announce { peer: String },
@@ -406,5 +406,5 @@ pub(crate) enum BootstrapReply {
     /// It has no leader, or the leader is busy with another change.
     Later,
     /// The members, with the place of the node that asks for a repair.
-    Standing(Roster),
+    Roster(Roster),
 }

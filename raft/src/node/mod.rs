@@ -66,7 +66,7 @@ use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{
     admin, autopilot, bootstrap, clone_check, discovery, feature_level, founders, promotion,
 };
-use crate::monitor::{hash_check, pings, progress, report, standing};
+use crate::monitor::{hash_check, other_sellers, pings, progress, report};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
 use crate::network::client::NetworkFactory;
@@ -315,7 +315,7 @@ impl Node {
             tasks.push(tokio::spawn(clone_check::run(Arc::clone(&core), has_peer_port)));
         }
         *core.member_tasks.lock() = tasks.iter().map(JoinHandle::abort_handle).collect();
-        // These go on when the node has withdrawn from its cluster.
+        // These go on when the node is quarantined.
         tasks.push(tokio::spawn(read_index::run(Arc::clone(&core), rounds)));
         tasks.push(tokio::spawn(watch::run(Arc::clone(&core))));
         if !core.options.archive.dir.is_empty() && !core.is_in(Mode::Stale) {
@@ -552,7 +552,7 @@ impl Node {
     /// Returns whether other members may be serving clients: one reports that it is ready, or the
     /// silent ones could form a majority. A member that refuses connections counts as stopped.
     pub fn others_may_serve(&self) -> BoxFuture<'_, bool> {
-        Box::pin(standing::others_may_serve(&self.core))
+        Box::pin(other_sellers::others_may_serve(&self.core))
     }
 
     /// Publishes this node's value of a setting that all members should share, so that they can be

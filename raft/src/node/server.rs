@@ -98,7 +98,7 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
         return Ok(());
     }
     if reader.protocol >= 4 {
-        let welcome = Welcome::Remembers(core.memory.recollection(hello.from));
+        let welcome = Welcome::Remembers(core.memory.peer_state(hello.from));
         writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
         core.memory.compare(hello.from, &reader.expect(HELLO_MAX).await?)?;
     } else {

@@ -82,7 +82,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         };
         let running = core.leadership.metrics().borrow_watched().running_state.clone();
         if running.is_err() || is_gone {
-            if !core.is_in(Mode::Stopping) && !core.is_in(Mode::Withdrawn) {
+            if !core.is_in(Mode::Stopping) && !core.is_in(Mode::Quarantined) {
                 let reason = running.err().map_or("it is gone".to_owned(), |f| f.to_string());
                 core.fail_with_bug(format!("raft stopped: {reason}"));
             }

@@ -13,7 +13,7 @@ use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::op;
 use firstcome_api_types::product::status_of;
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::words::{actor_text, bucket_word, pool_text};
+use firstcome_api_types::words::{actor_text, pool_text, stock_account_word};
 use firstcome_domain::command::{AddressExport, AddressExportExtra};
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_domain::order::{Order, Status};
@@ -437,8 +437,8 @@ async fn ledger(call: Call) -> Result<ApiResponse, Problem> {
                 text(&row.key.offset),
                 text(&rfc3339::format(row.stamp.now)),
                 text(&pool_text(row.key.pool)),
-                bucket_word(row.movement.from).to_string().into(),
-                bucket_word(row.movement.to).to_string().into(),
+                stock_account_word(row.movement.from).to_string().into(),
+                stock_account_word(row.movement.to).to_string().into(),
                 text(&row.movement.quantity),
                 row.movement.reason.as_str().into(),
                 optional(row.order),

@@ -24,7 +24,7 @@ use crate::app::App;
 use crate::limit::budget::Holder;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::{Call, Read};
-use crate::pipeline::standing;
+use crate::pipeline::request_state;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
 use crate::request::paging::ListName;
@@ -170,7 +170,7 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let Draw { sale, entries, root, .. } = *read.value;
     let app = Arc::clone(&call.app);
     let place = call.app.streams.enter(call.caller, call.address)?;
-    let holder = standing::holder(call.caller);
+    let holder = request_state::holder(call.caller);
     let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
         // The stream holds its slot until it is dropped.
         let _ = &place;

@@ -41,7 +41,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::limit::connections::{Activity, Scope, Slot};
 use crate::pipeline::fair_share;
-use crate::pipeline::standing::Protected;
+use crate::pipeline::request_state::Protected;
 use crate::problem::{Code, Problem};
 use crate::response::stream::MEDIA;
 use crate::server::startup_gate;

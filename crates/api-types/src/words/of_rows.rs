@@ -3,7 +3,7 @@
 use firstcome_domain::Actor;
 use firstcome_domain::order::{self, EndReason, RefundState, Source};
 use firstcome_domain::sale::{self, Phase};
-use firstcome_domain::stock::{Bucket, Pool, PoolId};
+use firstcome_domain::stock::{Pool, PoolId, UnitState};
 
 use super::{
     Availability, Disclosure, OrderEnd, OrderSource, PaymentStatus, RefundStatus, SaleState,
@@ -46,13 +46,13 @@ pub fn actor_text(actor: Actor) -> String {
     }
 }
 
-pub const fn bucket_word(account: Bucket) -> StockAccount {
+pub const fn stock_account_word(account: UnitState) -> StockAccount {
     match account {
-        Bucket::Outside => StockAccount::Outside,
-        Bucket::Available => StockAccount::Available,
-        Bucket::Held => StockAccount::Held,
-        Bucket::Sold => StockAccount::Sold,
-        Bucket::Scrapped => StockAccount::Scrapped,
+        UnitState::Outside => StockAccount::Outside,
+        UnitState::Available => StockAccount::Available,
+        UnitState::Held => StockAccount::Held,
+        UnitState::Sold => StockAccount::Sold,
+        UnitState::Scrapped => StockAccount::Scrapped,
     }
 }
 

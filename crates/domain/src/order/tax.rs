@@ -126,9 +126,9 @@ impl Order {
     /// Returns the paid amount less the refunds that have not failed, and its tax, by tax rate.
     /// Empty if the order was never paid.
     pub(crate) fn kept_by_rate(&self) -> Taxed {
-        let standing =
+        let last_refund =
             self.refund_parts().into_iter().rfind(|it| it.status != RefundStatus::Failed);
-        standing.map_or_else(|| self.paid_by_rate(), |last| taxed(&self.gross(), &last.after))
+        last_refund.map_or_else(|| self.paid_by_rate(), |last| taxed(&self.gross(), &last.after))
     }
 
     /// Returns the gross amount and the tax of a refund, by tax rate. Empty for the refund of a

@@ -63,29 +63,29 @@ impl TransferStatus {
 
 impl Balance {
     /// Returns the transfers that were not reversed.
-    pub fn standing(&self) -> impl DoubleEndedIterator<Item = &Transfer> {
+    pub fn unreversed(&self) -> impl DoubleEndedIterator<Item = &Transfer> {
         self.transfers.iter().filter(|it| it.status != TransferStatus::Reversed)
     }
 
     /// Returns whether staff have reversed a transfer.
     pub fn has_reversal(&self) -> bool {
-        self.standing().count() < self.transfers.len()
+        self.unreversed().count() < self.transfers.len()
     }
 
     /// Returns when the latest transfer arrived, ignoring reversed ones.
     pub(crate) fn last_received_at(&self) -> Option<Millis> {
-        self.standing().map(|it| it.received_at).max()
+        self.unreversed().map(|it| it.received_at).max()
     }
 
     /// Returns when the sum of the transfers first reached `amount`, going by their dates of
     /// arrival, or `None` if it never did. Reversed transfers do not count.
     pub(super) fn reached_at(&self, amount: i64) -> Option<Millis> {
         let sum_until = |at| {
-            self.standing()
+            self.unreversed()
                 .filter(|it| it.received_at <= at)
                 .map(|it| it.amount)
                 .fold(0, i64::saturating_add)
         };
-        self.standing().map(|it| it.received_at).filter(|at| amount <= sum_until(*at)).min()
+        self.unreversed().map(|it| it.received_at).filter(|at| amount <= sum_until(*at)).min()
     }
 }

@@ -124,7 +124,7 @@ impl Payment {
 /// Returns a unique name for a new capture: the reference of the latest unreversed transfer if that
 /// is unused, and otherwise `outside` or `outside N`.
 fn unused_name(payment: &Payment) -> String {
-    let latest = payment.extra.balance.as_ref().and_then(|it| it.standing().next_back());
+    let latest = payment.extra.balance.as_ref().and_then(|it| it.unreversed().next_back());
     let first = latest
         .and_then(|it| it.reference.as_ref())
         .map_or(OUTSIDE.to_owned(), BuyerText::to_stored);

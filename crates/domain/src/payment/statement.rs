@@ -202,7 +202,7 @@ pub fn latest_order(rows: &dyn RowSource, id: OrderId) -> Option<Arc<Order>> {
 fn has_transfer_of(rows: &dyn RowSource, order: &Order, amount: i64) -> bool {
     purchase(rows, order).iter().any(|order| {
         let payment = &order.payment;
-        let mut transfers = payment.extra.balance.iter().flat_map(|it| it.standing());
+        let mut transfers = payment.extra.balance.iter().flat_map(|it| it.unreversed());
         let mut captures = (0_u32..).zip(&payment.captures);
         transfers.any(|transfer| transfer.amount == amount)
             || captures.any(|(position, capture)| {

@@ -87,7 +87,7 @@ pub(crate) fn purchase(rows: &dyn RowSource, order: &Order) -> Vec<Arc<Order>> {
 /// transfer can be used again.
 fn has_reference(order: &Order, reference: &BuyerText) -> bool {
     let payment = &order.payment;
-    let mut transfers = payment.extra.balance.iter().flat_map(|it| it.standing());
+    let mut transfers = payment.extra.balance.iter().flat_map(|it| it.unreversed());
     transfers.any(|it| it.reference.as_ref() == Some(reference))
         || payment
             .position_of(&reference.to_stored())

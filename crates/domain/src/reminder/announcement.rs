@@ -175,7 +175,7 @@ impl Rule for NextDropStep {
 pub fn sale_of_variant(view: &dyn RowSource, sale: &Sale, chosen: ProductId) -> Option<SaleId> {
     let mut parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
     let own = parts.find(|part| part.product == chosen)?;
-    if view.get::<Pool>(PoolId::Sale(own.id))?.balances.stocked() <= 0 {
+    if view.get::<Pool>(PoolId::Sale(own.id))?.balances.stocked() == 0 {
         return None;
     }
     Some(own.id)

@@ -153,7 +153,7 @@ fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
     if before.booked_country() == order.booked_country() {
         return Vec::new();
     }
-    let transfers = before.payment.extra.balance.iter().flat_map(|it| it.standing());
+    let transfers = before.payment.extra.balance.iter().flat_map(|it| it.unreversed());
     let pairs = transfers.map(|it| {
         let at = it.received_at;
         let amount = it.amount;

@@ -82,14 +82,14 @@ impl Transaction {
             rest = rest.saturating_add(reversal.amount);
             all.push(reversal);
         }
-        let standing =
+        let booked_amount =
             |it: &RefundEntry| if it.status == RefundStatus::Failed { 0 } else { it.amount };
         let earlier = before.map_or_default(refunds::listed);
         for refund in refunds::listed(order).iter() {
-            let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, standing);
+            let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, booked_amount);
             // Book the change in this refund, but no more than `rest`. A failed refund that is
             // still owed leaves `rest` at 0, so neither the failure nor its retry is booked.
-            let part = standing(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
+            let part = booked_amount(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
             if part != 0 {
                 all.push(Self::refund(order, refund, now, part));
             }

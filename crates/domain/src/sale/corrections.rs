@@ -24,7 +24,7 @@ use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::stock::movements::{pool_of, require_units};
-use crate::stock::row::{Bucket, PoolId};
+use crate::stock::row::{PoolId, UnitState};
 use crate::view::View as _;
 
 /// Applies the product prices that this decision changed to the sales that follow them and have not
@@ -104,7 +104,11 @@ impl Rule for SaleVariantAdd {
             || (sale.extra.follows_product && product.extra.has_own_price);
         let price = if has_its_price { self.price } else { self.price.or(Some(sale.price)) };
         require_currency(price.unwrap_or(product.price), sale.price)?;
-        require_units(&pool_of(draft, PoolId::Product(product.id)), Bucket::Available, self.units)?;
+        require_units(
+            &pool_of(draft, PoolId::Product(product.id)),
+            UnitState::Available,
+            self.units,
+        )?;
         let mut own = variant::new(SaleId::new(draft.new_id()), &sale, &product, price);
         own.extra.follows_product &= self.price.is_none();
         sale.extra.variants.push(own.id);

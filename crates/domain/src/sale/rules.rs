@@ -34,7 +34,7 @@ use crate::shop::row::TEXT_CHARS_MAX;
 use crate::stock::movements::{
     Cause, open_pool, pool_of, require_units, return_leftover, shift, transfer,
 };
-use crate::stock::row::{Bucket, PoolId, Reason};
+use crate::stock::row::{PoolId, Reason, UnitState};
 use crate::waitlist::queue;
 
 /// How far in the past a new sale may open without `allow_past`.
@@ -395,7 +395,7 @@ fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
         shift(draft, general, Reason::StockIn, command.quantity, cause.clone());
         supply::note_added(draft, &sale, Reason::StockIn, command.quantity);
     } else {
-        require_units(&pool_of(draft, from), Bucket::Available, command.quantity)?;
+        require_units(&pool_of(draft, from), UnitState::Available, command.quantity)?;
     }
     transfer(draft, (from, to), Reason::Allot, command.quantity, cause);
     Ok(done(draft, &sale))

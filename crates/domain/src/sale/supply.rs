@@ -11,7 +11,7 @@ use crate::kernel::id::ProductId;
 use crate::outcome::Refusal;
 use crate::product::row::Product;
 use crate::stock::movements::{Cause, open_pool, pool_of, require_units, shift, transfer};
-use crate::stock::row::{Bucket, PoolId, Reason};
+use crate::stock::row::{PoolId, Reason, UnitState};
 
 /// Refuses unless the product's general stock has `units`, or the missing ones are to be added.
 pub(super) fn require(
@@ -21,7 +21,7 @@ pub(super) fn require(
     options: &SaleCreateExtra,
 ) -> Result<(), Refusal> {
     let needed = if options.restocks { 0 } else { units };
-    require_units(&pool_of(draft, PoolId::Product(product)), Bucket::Available, needed)
+    require_units(&pool_of(draft, PoolId::Product(product)), UnitState::Available, needed)
 }
 
 /// Creates the stock pool of a new sale, and moves `units` into it. Those that general stock lacks are added

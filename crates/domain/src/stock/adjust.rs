@@ -72,7 +72,7 @@ fn adjust(draft: &mut Draft<'_>, command: &StockAdjust) -> Result<Done, Refusal>
     if command.adjustment == Adjustment::In {
         sale.as_deref().map_or(Ok(()), |sale: &Sale| require_not_over(sale, draft.now()))?;
     } else {
-        let (source, _) = reason.buckets();
+        let (source, _) = reason.states();
         require_units(&pool_of(draft, command.pool), source, command.quantity)?;
     }
     shift(draft, command.pool, reason, command.quantity, Cause::note(command.note.clone()));

@@ -11,4 +11,4 @@ pub mod row;
 pub mod shelf;
 
 pub use crate::journal::row::{LedgerKey, LedgerRow};
-pub use row::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
+pub use row::{Balances, Movement, Pool, PoolId, Reason, UnitState, Usage};

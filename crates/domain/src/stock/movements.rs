@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::row::{Balances, Bucket, Movement, Pool, PoolId, Reason};
+use super::row::{Balances, Movement, Pool, PoolId, Reason, UnitState};
 use crate::draft::Draft;
 use crate::draw::report::units::{self, Party};
 use crate::journal::row::LedgerEntry;
@@ -38,7 +38,7 @@ impl Cause {
     }
 }
 
-/// Moves `quantity` units between the two stock buckets of `pool` that `reason` implies, such as
+/// Moves `quantity` units between the two stock states of `pool` that `reason` implies, such as
 /// from available to held, and records that in the ledger. Units that become available in a closed
 /// sale go on to its product at once (invariant S12). The caller has checked that the source has
 /// enough units.
@@ -49,10 +49,10 @@ pub(crate) fn shift(
     quantity: u64,
     cause: Cause,
 ) {
-    let (from, to) = reason.buckets();
+    let (from, to) = reason.states();
     let order = cause.order;
     write(draft, pool, Movement { from, to, quantity, reason }, cause, None);
-    if let (Bucket::Available, PoolId::Sale(id)) = (to, pool) {
+    if let (UnitState::Available, PoolId::Sale(id)) = (to, pool) {
         let sale =
             draft.get::<Sale>(id).expect("a sale's pool is created with its sale, and stays");
         if sale.closed {
@@ -69,8 +69,8 @@ pub(crate) fn transfer(
     quantity: u64,
     cause: Cause,
 ) {
-    let inside = Bucket::Available;
-    let outside = Bucket::Outside;
+    let inside = UnitState::Available;
+    let outside = UnitState::Outside;
     let leaves = Movement { from: inside, to: outside, quantity, reason };
     let arrives = Movement { from: outside, to: inside, quantity, reason };
     write(draft, from, leaves, cause.clone(), Some(to));
@@ -113,9 +113,9 @@ pub(crate) fn open_pool(draft: &mut Draft<'_>, id: PoolId) {
     draft.put(Pool { id, balances: Balances::default(), waiting: 0, row });
 }
 
-/// Refuses with `not_enough_units` unless the bucket has at least `quantity` units.
-pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Result<(), Refusal> {
-    let available = pool.balances.units(bucket);
+/// Refuses with `not_enough_units` unless the state has at least `quantity` units.
+pub(crate) fn require_units(pool: &Pool, state: UnitState, quantity: u64) -> Result<(), Refusal> {
+    let available = pool.balances.units(state);
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }
 }
 

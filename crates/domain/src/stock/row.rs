@@ -39,14 +39,14 @@ impl Balances {
             .fold(0, u64::saturating_add)
     }
 
-    /// Returns the number of units in `bucket`, which is always 0 for `Bucket::Outside`.
-    pub const fn units(self, bucket: Bucket) -> u64 {
-        match bucket {
-            Bucket::Outside => 0,
-            Bucket::Available => self.available,
-            Bucket::Held => self.held,
-            Bucket::Sold => self.sold,
-            Bucket::Scrapped => self.scrapped,
+    /// Returns the number of units in `state`, which is always 0 for `UnitState::Outside`.
+    pub const fn units(self, state: UnitState) -> u64 {
+        match state {
+            UnitState::Outside => 0,
+            UnitState::Available => self.available,
+            UnitState::Held => self.held,
+            UnitState::Sold => self.sold,
+            UnitState::Scrapped => self.scrapped,
         }
     }
 
@@ -62,13 +62,13 @@ impl Balances {
         Some(self)
     }
 
-    const fn units_mut(&mut self, bucket: Bucket) -> Option<&mut u64> {
-        match bucket {
-            Bucket::Outside => None,
-            Bucket::Available => Some(&mut self.available),
-            Bucket::Held => Some(&mut self.held),
-            Bucket::Sold => Some(&mut self.sold),
-            Bucket::Scrapped => Some(&mut self.scrapped),
+    const fn units_mut(&mut self, state: UnitState) -> Option<&mut u64> {
+        match state {
+            UnitState::Outside => None,
+            UnitState::Available => Some(&mut self.available),
+            UnitState::Held => Some(&mut self.held),
+            UnitState::Sold => Some(&mut self.sold),
+            UnitState::Scrapped => Some(&mut self.scrapped),
         }
     }
 }
@@ -88,7 +88,7 @@ pub struct Pool {
 
 /// Where units come from or go to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub enum Bucket {
+pub enum UnitState {
     /// Not in this pool.
     Outside,
     /// Free to be ordered.
@@ -131,19 +131,21 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Returns the source and destination buckets. For a transfer between two pools, those of the
+    /// Returns the source and destination states. For a transfer between two pools, those of the
     /// pool that the units leave.
-    pub const fn buckets(self) -> (Bucket, Bucket) {
+    pub const fn states(self) -> (UnitState, UnitState) {
         match self {
-            Self::StockIn => (Bucket::Outside, Bucket::Available),
-            Self::StockOut | Self::Allot | Self::Leftover => (Bucket::Available, Bucket::Outside),
-            Self::Scrap => (Bucket::Available, Bucket::Scrapped),
-            Self::Unscrap => (Bucket::Scrapped, Bucket::Available),
-            Self::Hold => (Bucket::Available, Bucket::Held),
-            Self::Pay => (Bucket::Held, Bucket::Sold),
-            Self::Release => (Bucket::Held, Bucket::Available),
-            Self::Cancel | Self::Restock => (Bucket::Sold, Bucket::Available),
-            Self::ReturnScrap => (Bucket::Sold, Bucket::Scrapped),
+            Self::StockIn => (UnitState::Outside, UnitState::Available),
+            Self::StockOut | Self::Allot | Self::Leftover => {
+                (UnitState::Available, UnitState::Outside)
+            }
+            Self::Scrap => (UnitState::Available, UnitState::Scrapped),
+            Self::Unscrap => (UnitState::Scrapped, UnitState::Available),
+            Self::Hold => (UnitState::Available, UnitState::Held),
+            Self::Pay => (UnitState::Held, UnitState::Sold),
+            Self::Release => (UnitState::Held, UnitState::Available),
+            Self::Cancel | Self::Restock => (UnitState::Sold, UnitState::Available),
+            Self::ReturnScrap => (UnitState::Sold, UnitState::Scrapped),
         }
     }
 
@@ -166,13 +168,13 @@ impl Reason {
     }
 }
 
-/// Units going from one bucket of a pool to another.
+/// Units going from one state of a pool to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Movement {
-    /// Bucket that shrinks.
-    pub from: Bucket,
-    /// Bucket that grows.
-    pub to: Bucket,
+    /// UnitState that shrinks.
+    pub from: UnitState,
+    /// UnitState that grows.
+    pub to: UnitState,
     /// Units, at least 1.
     pub quantity: u64,
     /// Why.

@@ -10,7 +10,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::Order;
 use crate::sale::row::Sale;
-use crate::stock::row::{Bucket, Pool, PoolId};
+use crate::stock::row::{Pool, PoolId, UnitState};
 use crate::view::View as _;
 
 /// Returns the time until which a draw's free units are held back, or `None` if they are not.
@@ -49,7 +49,7 @@ fn has_entries(draft: &Draft<'_>, draw: &Draw) -> bool {
 fn are_new(draft: &mut Draft<'_>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();
-    let freed = freed.filter(|it| it.pool == pool && it.movement.to == Bucket::Available);
+    let freed = freed.filter(|it| it.pool == pool && it.movement.to == UnitState::Available);
     let orders: Vec<_> = freed.map(|it| it.order).collect();
     let mut orders = orders.into_iter().map(|id| id.and_then(|id| draft.get::<Order>(id)));
     orders.any(|order| order.is_none_or(|order| order.ticket.now < last.until))

@@ -8,7 +8,7 @@ use firstcome_domain::journal::{Journal, LedgerEntry};
 use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
 use firstcome_domain::payment::{Call, Method, Provider};
 use firstcome_domain::session::Session;
-use firstcome_domain::stock::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
+use firstcome_domain::stock::{Balances, Movement, Pool, PoolId, Reason, UnitState, Usage};
 use firstcome_domain::user::User;
 use firstcome_domain::value::{Revision, RowStamp};
 use firstcome_domain::waitlist::WaitlistEntry;
@@ -84,9 +84,9 @@ fn units_from_nowhere_are_found() {
 fn no_account_gives_what_it_has_not() {
     let movement = |from, to| Movement { from, to, quantity: 2, reason: Reason::Hold };
     let some = Balances { available: 1, held: u64::MAX, ..Balances::default() };
-    assert_eq!(some.after(movement(Bucket::Available, Bucket::Sold)), None);
-    assert_eq!(some.after(movement(Bucket::Outside, Bucket::Held)), None);
-    assert!(some.after(movement(Bucket::Held, Bucket::Outside)).is_some());
+    assert_eq!(some.after(movement(UnitState::Available, UnitState::Sold)), None);
+    assert_eq!(some.after(movement(UnitState::Outside, UnitState::Held)), None);
+    assert!(some.after(movement(UnitState::Held, UnitState::Outside)).is_some());
 }
 
 /// Rule S1.

@@ -13,7 +13,7 @@ use firstcome_domain::label::packed_at;
 use firstcome_domain::order::actions::{OrderAction, Reader, possible};
 use firstcome_domain::order::{Line, Order, Status};
 use firstcome_domain::sale::variant;
-use firstcome_domain::stock::row::{Bucket, Reason};
+use firstcome_domain::stock::row::{Reason, UnitState};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::{Outcome, Revision, Stamp, View as _};
 use firstcome_testing::history::{History, Move, coverage};
@@ -100,7 +100,7 @@ fn takes_from_a_sale(step: &Step) -> bool {
     let mut movements = crate::shop::entry(&step.changes).into_iter().flat_map(|it| &it.movements);
     movements.any(|it| {
         it.movement.reason == Reason::Allot
-            && it.movement.from == Bucket::Available
+            && it.movement.from == UnitState::Available
             && it.order.is_some()
             && matches!(it.pool, PoolId::Sale(_))
     })

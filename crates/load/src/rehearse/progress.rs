@@ -51,7 +51,7 @@ impl Progress {
     pub(super) fn show(&mut self, timeline: &Timeline) {
         match self {
             Self::Bars(bars) => {
-                for (bar, (_, done, waiting)) in bars.iter().zip(timeline.standing()) {
+                for (bar, (_, done, waiting)) in bars.iter().zip(timeline.stage_counts()) {
                     bar.set_position(done as u64);
                     bar.set_message(if waiting > 0 {
                         format!("{waiting} waiting")
@@ -64,8 +64,8 @@ impl Progress {
                 let (first, latest) = due.get_or_insert_with(|| (Instant::now(), Instant::now()));
                 if latest.elapsed() >= LINE {
                     *latest = Instant::now();
-                    let standing = timeline.standing().into_iter();
-                    let done: Vec<_> = standing
+                    let stage_counts = timeline.stage_counts().into_iter();
+                    let done: Vec<_> = stage_counts
                         .map(|(stage, done, _)| format!("{} {done}", stage.name()))
                         .collect();
                     output::note(&format!(

@@ -157,7 +157,7 @@ impl Timeline {
     }
 
     /// For each stage: buyers who got through, and buyers who are waiting.
-    pub(super) fn standing(&self) -> Vec<(Stage, usize, usize)> {
+    pub(super) fn stage_counts(&self) -> Vec<(Stage, usize, usize)> {
         let records = self.records.borrow();
         let counts = |(stage, record): (&Stage, &Record)| {
             (*stage, record.done.len(), record.entered.len() - record.waits.len())

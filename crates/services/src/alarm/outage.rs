@@ -27,7 +27,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
 /// A node that has lost its files and still runs after this long may hold the last copy.
-const WITHDRAWAL_TIME: Duration = Duration::from_secs(10);
+const QUARANTINE_TIME: Duration = Duration::from_secs(10);
 
 /// The worker that mails the admins directly during an outage.
 pub(crate) struct OutageMail {
@@ -65,7 +65,7 @@ impl OutageMail {
             // A time far in the future came from a wrong clock, and must not silence this node.
             let is_recent = |at: Millis| (now.get() - at.get()).abs() < REPEAT_AFTER_MS;
             let patience =
-                if self.node.is_in(Mode::Withdrawn) { WITHDRAWAL_TIME } else { RESTART_TIME };
+                if self.node.is_in(Mode::Quarantined) { QUARANTINE_TIME } else { RESTART_TIME };
             if (had_leader_at.elapsed() < patience && !self.is_outbox_stopped(&cluster))
                 || mailed_at.is_some_and(is_recent)
                 || !may_mail_alarms(&self.node)

@@ -154,20 +154,20 @@ impl Backups {
                 sleep(RETRY_TIME).await;
             }
         };
-        tokio::join!(record, self.withdraw_as_writer(node, bucket));
+        tokio::join!(record, self.retract_writer_claim(node, bucket));
         if is_clone {
             node.stop_as_clone(reason);
         }
     }
 
     /// Deletes the claim of a takeover that has failed, because the present writer waits for that.
-    async fn withdraw_as_writer(&self, node: &Node, bucket: &SharedBucket) {
+    async fn retract_writer_claim(&self, node: &Node, bucket: &SharedBucket) {
         let tenure = *self.tenure.lock();
         if let Some(writer) = tenure.writer
             && !tenure.has_taken_over
             && let Err(error) = bucket.remove_writer(node.incarnation(), writer).await
         {
-            tracing::warn!(%error, "cannot withdraw this node's claim from {bucket:?}");
+            tracing::warn!(%error, "cannot retract this node's claim from {bucket:?}");
         }
     }
 

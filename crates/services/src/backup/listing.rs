@@ -90,7 +90,7 @@ impl BucketListing {
         self.claims.writer_of(self.incarnation).max(self.last_uploader())
     }
 
-    /// Returns whether the greatest writer has only claimed so far, and may still withdraw.
+    /// Returns whether the greatest writer has only claimed so far, and may still retract.
     pub(super) fn is_writer_undecided(&self) -> bool {
         self.writer() > self.last_uploader()
     }

@@ -75,7 +75,7 @@ impl Schedule<'_> {
             let gaps = node.archive_gaps();
             let is_wanted = wanted_revision.lock().is_some();
             let is_due = self.is_due(&progress)
-                || node.is_in(Mode::Withdrawn)
+                || node.is_in(Mode::Quarantined)
                 || gaps > saved_gaps
                 || is_wanted;
             // A failed backup is not retried at once, because each attempt reads the whole state.

@@ -103,7 +103,7 @@ impl SharedBucket {
 
     /// Deletes the claims and the backups of the history of `node`, which has never opened. Either
     /// could close an old host, or mislead the next restore.
-    pub(crate) async fn withdraw_history(&self, node: &Node) -> Result<(), BackupError> {
+    pub(crate) async fn retract_history_claim(&self, node: &Node) -> Result<(), BackupError> {
         let own = node.incarnation();
         let files = self.files();
         for claim in self.claims().await?.histories {

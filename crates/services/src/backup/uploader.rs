@@ -161,7 +161,7 @@ impl Uploader<'_> {
         Ok(())
     }
 
-    /// Lists the bucket until no writer that is greater than `own` is undecided. Such a rival withdraws
+    /// Lists the bucket until no writer that is greater than `own` is undecided. Such a rival retracts
     /// if it finds files that it lacks, and otherwise uploads one. Calls keep waiting meanwhile.
     async fn await_rival(&self, own: Option<Writer>, near: u64) -> Result<BucketListing, Conflict> {
         let deadline = Instant::now() + RIVAL_TIME;

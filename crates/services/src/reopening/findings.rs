@@ -17,7 +17,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::{Millis, OrderId, SaleId, View};
 use firstcome_storage::query::ReadView;
 
-use super::honoured::{Comparison, Standing};
+use super::honoured::{Comparison, PaymentMatch};
 use super::search::LaterChanges;
 use crate::backup::{BackupError, SharedBucket};
 use crate::payment::UnknownPayment;
@@ -154,11 +154,11 @@ impl Findings {
         let mut recorded = Vec::new();
         for payment in payments {
             let reference = payment.provider_ref.clone();
-            match comparison.standing(payment) {
-                Standing::Mismatched(text) => self.mismatches.push(text),
-                Standing::Recorded => recorded.push(reference),
-                Standing::RecordedEarlier => {}
-                Standing::Unclaimed => {
+            match comparison.match_payment(payment) {
+                PaymentMatch::Mismatched(text) => self.mismatches.push(text),
+                PaymentMatch::Recorded => recorded.push(reference),
+                PaymentMatch::RecordedEarlier => {}
+                PaymentMatch::Unclaimed => {
                     if payment.kept.amount <= 0 || self.recorded_refunds.contains(&reference) {
                         continue;
                     }

@@ -11,7 +11,7 @@ use crate::payment::reentered::{Claimant, ReenteredOrders};
 const STRIPE_PREFIXES: [&str; 3] = ["pi_", "ch_", "py_"];
 
 /// What staff have done about a payment whose order was lost.
-pub(super) enum Standing {
+pub(super) enum PaymentMatch {
     /// Nothing.
     Unclaimed,
     /// They have recorded it correctly since the restore.
@@ -30,19 +30,19 @@ pub(super) struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    pub(super) fn standing(&self, payment: &UnknownPayment) -> Standing {
+    pub(super) fn match_payment(&self, payment: &UnknownPayment) -> PaymentMatch {
         let reference = &payment.provider_ref;
         let claimants = self.orders.claimants(reference);
         if !claimants.is_empty() && claimants.iter().all(|it| it.placed_at <= self.restored_to) {
-            return Standing::RecordedEarlier;
+            return PaymentMatch::RecordedEarlier;
         }
         if let Some(number) = self.order_without_its_payment(payment) {
-            return Standing::Mismatched(format!(
+            return PaymentMatch::Mismatched(format!(
                 "{reference} paid for the order {number}, which has no transfer with that reference"
             ));
         }
         if claimants.is_empty() {
-            return Standing::Unclaimed;
+            return PaymentMatch::Unclaimed;
         }
 
         let names = names_of(&claimants);
@@ -52,18 +52,18 @@ impl Comparison<'_> {
             Locale::ENGLISH.money(amount, body.exponent(), &body.currency)
         };
         if payment.is_only_authorized {
-            Standing::Mismatched(format!(
+            PaymentMatch::Mismatched(format!(
                 "{reference} is recorded for {names}, but is only authorised"
             ))
         } else if held != payment.kept.amount {
-            Standing::Mismatched(format!(
+            PaymentMatch::Mismatched(format!(
                 "{reference} is recorded with {} for {names}, but {} has {} after refunds and chargebacks",
                 money(held),
                 payment.provider.as_str(),
                 money(payment.kept.amount)
             ))
         } else {
-            Standing::Recorded
+            PaymentMatch::Recorded
         }
     }
 

@@ -365,10 +365,10 @@ impl Reopener<'_> {
     async fn clean_up_bucket(&self) -> Result<(), BackupError> {
         let Some(bucket) = self.old_bucket() else { return Ok(()) };
         let is_on_hold = self.node.read(|rows| rows.get::<Restored>(()))?.is_some();
-        if !is_on_hold || armed(Bug::ClaimNotWithdrawn) {
+        if !is_on_hold || armed(Bug::ClaimNotRetracted) {
             return Ok(());
         }
-        bucket.withdraw_history(self.node).await
+        bucket.retract_history_claim(self.node).await
     }
 
     fn has_unfinished_attempt(&self) -> Result<bool, Failure> {

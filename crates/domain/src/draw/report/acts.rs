@@ -23,7 +23,7 @@ use crate::sale::row::{Disclosure, Sale, SaleExtra};
 use crate::seeded::draws as seeded;
 use crate::settings::row::{Settings, SettingsExtra};
 use crate::shop::row::Shop;
-use crate::stock::row::{Bucket, Pool, PoolId, Reason};
+use crate::stock::row::{Pool, PoolId, Reason, UnitState};
 use crate::user::row::{User, UserStatus};
 use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
@@ -407,7 +407,9 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
         let it = entry.movement;
         let order = entry.order.and_then(|id| base.get::<Order>(id));
         let (kind, count) = match (it.from, it.to, order) {
-            (Bucket::Sold, Bucket::Available, Some(order)) if it.reason == Reason::Restock => {
+            (UnitState::Sold, UnitState::Available, Some(order))
+                if it.reason == Reason::Restock =>
+            {
                 let asked = |line: &Line| {
                     if order.status == Status::ReturnRequested { line.returning_units() } else { 0 }
                 };
@@ -418,14 +420,14 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
                 )
             }
             // Scrap is the way back into stock that needs no order.
-            (Bucket::Scrapped, Bucket::Available, _) if draw.root.is_some() => {
+            (UnitState::Scrapped, UnitState::Available, _) if draw.root.is_some() => {
                 (ActKind::UnitsHeldBack, it.quantity)
             }
             _ if entry.order.is_some() || it.reason == Reason::Leftover || !is_waited_for => {
                 continue;
             }
-            (Bucket::Available, ..) => (ActKind::UnitsWithdrawn, it.quantity),
-            (_, Bucket::Available, _) if is_untouched => (ActKind::UnitsHeldBack, it.quantity),
+            (UnitState::Available, ..) => (ActKind::UnitsWithdrawn, it.quantity),
+            (_, UnitState::Available, _) if is_untouched => (ActKind::UnitsHeldBack, it.quantity),
             _ => continue,
         };
         let sum = found.entry(kind).or_default();

@@ -9,7 +9,7 @@ use crate::kernel::id::SaleId;
 use crate::kernel::row::REVISIONS;
 use crate::order::row::Line;
 use crate::sale::row::{Sale, SalesByProduct};
-use crate::stock::row::{Bucket, Movement, Pool, PoolId, Reason};
+use crate::stock::row::{Movement, Pool, PoolId, Reason, UnitState};
 use crate::view::View as _;
 use crate::waitlist::heads;
 
@@ -65,13 +65,13 @@ pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
 /// if it has one. Call this before the pool changes.
 pub(crate) fn count(draft: &mut Draft<'_>, pool: &Pool, movement: Movement, party: Party) {
     let Movement { from, to, quantity, reason } = movement;
-    let is_counted = [from, to].contains(&Bucket::Available) && reason != Reason::Leftover;
+    let is_counted = [from, to].contains(&UnitState::Available) && reason != Reason::Leftover;
     let (PoolId::Sale(id), true) = (pool.id, is_counted) else { return };
     let Some(sale) = draft.get::<Sale>(id).filter(|it| it.extra.admission.draw.is_some()) else {
         return;
     };
     let Some(mut outcome) = DrawReport::of(draft, id) else { return };
-    let is_taken = from == Bucket::Available;
+    let is_taken = from == UnitState::Available;
     if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
         pass(draft, &mut outcome, (&sale, pool), quantity);
     }

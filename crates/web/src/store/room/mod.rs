@@ -6,7 +6,7 @@
 
 mod ended;
 mod entry;
-mod standing;
+mod position;
 mod waiting;
 mod withdrawn;
 
@@ -81,7 +81,7 @@ pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &S
         return false;
     }
     load::lines(v, sale).await.is_ok_and(|all| {
-        all.lines.iter().any(|line| line.sale_id == sale.id && standing::is_not_drawn(entry, line))
+        all.lines.iter().any(|line| line.sale_id == sale.id && position::is_not_drawn(entry, line))
     })
 }
 

@@ -9,7 +9,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::entry::{Entry, receipt_of};
-use super::standing;
+use super::position;
 use crate::error::PageError;
 use crate::form::{self, hidden};
 use crate::format::{money, number};
@@ -40,7 +40,7 @@ pub(super) async fn view(
     let has_lost = !is_undrawn
         && line.stock.numbers.is_some_and(|it| it.available + it.held == 0 && it.sold > 0);
     let not_drawn = text!(v, "room-not-drawn");
-    let is_not_drawn = !has_lost && standing::is_not_drawn(&entry.body, line);
+    let is_not_drawn = !has_lost && position::is_not_drawn(&entry.body, line);
     let heading = match (has_lost, is_not_drawn) {
         (true, _) => &lost,
         (false, true) => &not_drawn,
@@ -83,8 +83,8 @@ pub(super) async fn view(
                 }
             }
             div data-when="hoping" hidden[has_lost || is_not_drawn] {
-                @if is_undrawn { (standing::before_draw(v, line)) }
-                @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
+                @if is_undrawn { (position::before_draw(v, line)) }
+                @else { (position::in_line(v, entry, line, lines.admit_per_second)) }
                 p.won { (text!(v, "room-leave-page")) }
             }
             (waitlist::lower_form(v, &entry.body, &url::place(&entry.body.id)))

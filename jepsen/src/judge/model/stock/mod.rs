@@ -49,9 +49,9 @@ struct Order {
     pay_by: Option<String>,
 }
 
-/// The bucket of its pool that a unit is in.
+/// The state of its pool that a unit is in.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Bucket {
+enum UnitState {
     Available,
     Held,
     Sold,
@@ -278,9 +278,9 @@ impl Model {
             (Call::Adjust { delta, scrap: false }, _) => self.supply(pool, *delta),
             (Call::Adjust { delta, scrap: true }, _) => {
                 let (from, to) = if *delta > 0 {
-                    (Bucket::Scrapped, Bucket::Available)
+                    (UnitState::Scrapped, UnitState::Available)
                 } else {
-                    (Bucket::Available, Bucket::Scrapped)
+                    (UnitState::Available, UnitState::Scrapped)
                 };
                 self.shift(pool, from, to, delta.unsigned_abs());
             }
@@ -306,7 +306,7 @@ impl Model {
     }
 
     fn place(&mut self, pool: &str, customer: &str, quantity: u64, id: &str, by: Option<String>) {
-        self.shift(pool, Bucket::Available, Bucket::Held, quantity);
+        self.shift(pool, UnitState::Available, UnitState::Held, quantity);
         let pending = self.pending.entry(customer.to_owned()).or_default();
         pending.insert(id.to_owned(), pool.to_owned());
         *self.used.entry((pool.to_owned(), customer.to_owned())).or_default() += quantity;
@@ -336,17 +336,17 @@ impl Model {
             let used = self.used.entry((sale.clone(), customer)).or_default();
             *used = used.saturating_sub(quantity);
         }
-        let freed = if restock { Bucket::Available } else { Bucket::Scrapped };
+        let freed = if restock { UnitState::Available } else { UnitState::Scrapped };
         self.shift(&sale, from, to.unwrap_or(freed), quantity);
     }
 
     /// Moves units within a pool.
-    fn shift(&mut self, id: &str, from: Bucket, to: Bucket, quantity: u64) {
+    fn shift(&mut self, id: &str, from: UnitState, to: UnitState, quantity: u64) {
         let Some(pool) = self.pools.get_mut(id) else { return };
         let source = balance_mut(&mut pool.balances, from);
         *source = source.saturating_sub(quantity);
         *balance_mut(&mut pool.balances, to) += quantity;
-        if to == Bucket::Available {
+        if to == UnitState::Available {
             self.hand_back(id);
         }
     }
@@ -411,22 +411,22 @@ impl Model {
     }
 }
 
-/// The bucket that holds the units of an order with this status; `None` if it released them.
-const fn holds(status: Status) -> Option<Bucket> {
+/// The state that holds the units of an order with this status; `None` if it released them.
+const fn holds(status: Status) -> Option<UnitState> {
     match status {
-        Status::Pending => Some(Bucket::Held),
+        Status::Pending => Some(UnitState::Held),
         Status::Paid | Status::Shipping | Status::Delivered | Status::ReturnRequested => {
-            Some(Bucket::Sold)
+            Some(UnitState::Sold)
         }
         Status::Returned | Status::Canceled | Status::Expired => None,
     }
 }
 
-const fn balance_mut(balances: &mut Balances, name: Bucket) -> &mut u64 {
+const fn balance_mut(balances: &mut Balances, name: UnitState) -> &mut u64 {
     match name {
-        Bucket::Available => &mut balances.available,
-        Bucket::Held => &mut balances.held,
-        Bucket::Sold => &mut balances.sold,
-        Bucket::Scrapped => &mut balances.scrapped,
+        UnitState::Available => &mut balances.available,
+        UnitState::Held => &mut balances.held,
+        UnitState::Sold => &mut balances.sold,
+        UnitState::Scrapped => &mut balances.scrapped,
     }
 }

@@ -44,7 +44,7 @@ use firstcome_domain::sale::{Disclosure, Phase, Sale};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::SessionKind;
 use firstcome_domain::settings::Settings;
-use firstcome_domain::stock::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
+use firstcome_domain::stock::{Balances, Movement, Pool, PoolId, Reason, UnitState, Usage};
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::throttle::LoginFailures;
 use firstcome_domain::user::{self, User, UserStatus};
@@ -532,8 +532,12 @@ pub(crate) struct Values {
 fn journal() -> Journal {
     let outcome = Outcome::Refused(Refusal::SalePaused);
     let outcome = OutcomeBytes(codec::encode_at(&outcome, Level::FIRST));
-    let movement =
-        Movement { from: Bucket::Available, to: Bucket::Held, quantity: 4, reason: Reason::Hold };
+    let movement = Movement {
+        from: UnitState::Available,
+        to: UnitState::Held,
+        quantity: 4,
+        reason: Reason::Hold,
+    };
     Journal {
         stamp: stamp(7),
         actor: Actor::User { id: USER, role: Role::Operator },

@@ -33,7 +33,7 @@ pub(super) async fn run(
     is_load: bool,
     request: impl Future<Output = Response>,
 ) -> Response {
-    let standing = RequestState { network, is_load, is_protected: Cell::new(false) };
+    let state = RequestState { network, is_load, is_protected: Cell::new(false) };
     let responding = async {
         let mut response = request.await;
         if CURRENT.with(|it| it.is_protected.get()) {
@@ -41,7 +41,7 @@ pub(super) async fn run(
         }
         response
     };
-    CURRENT.scope(standing, responding).await
+    CURRENT.scope(state, responding).await
 }
 
 /// Marks the current request's response as [`Protected`], so that its connection is not evicted for
