@@ -187,7 +187,7 @@
 //! | member | a node that the cluster has given an id; a voter or a learner |
 //! | founder | a node that the settings list for forming a new cluster |
 //! | roster | a member's answer to a node that asks who belongs to the cluster |
-//! | clearance | a starting node's wait until its peers have confirmed that its data is current |
+//! | clearance | a new leader's permission to run timers and effects, once it has compared its data with the bucket |
 //! | peer state | what one node remembers of another's log, and tells it on each new connection |
 //! | mode | a reason why a node cannot do all of its work, with a list of what it forbids |
 //! | drained | taken out of service by an operator or by SIGTERM |

@@ -193,7 +193,7 @@ pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     let seen = &metrics.membership_config;
     let is_decided = seen.log_id() == metrics.committed_membership_config.log_id();
     let is_half = seen.membership().get_joint_config().len() > 1;
-    if is_half && is_decided { seen.log_id() } else { None }
+    if is_half && is_decided { *seen.log_id() } else { None }
 }
 
 /// Completes a half-done change of voters, if this node leads with a quorum. If it is not among the

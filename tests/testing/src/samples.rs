@@ -1436,7 +1436,7 @@ pub const fn level_7_line_rows() -> (UnpaidTurns, ServedEntry) {
 /// Returns samples of the commands that feature level 7 added.
 pub fn level_7_actions() -> Vec<Action> {
     vec![
-        Action::ReopeningReport(ReopeningReport { attempt: 500, step: ReopeningStep::Withdraw }),
+        Action::ReopeningReport(ReopeningReport { attempt: 500, step: ReopeningStep::Abort }),
         Action::LostPaymentClose(LostPaymentClose {
             provider: Provider::Stripe,
             provider_ref: "pi_503".into(),

@@ -2,6 +2,7 @@
 
 mod by_hand;
 mod crowd;
+mod outcome;
 mod staff;
 
 use firstcome_api::ApiOptions;

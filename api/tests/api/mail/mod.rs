@@ -1,6 +1,7 @@
 //! The outbox, from a request to an SMTP server that is slow, busy, or refuses.
 
 pub(crate) mod codes;
+mod daily;
 pub(crate) mod relay;
 
 use std::sync::Arc;

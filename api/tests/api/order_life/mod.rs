@@ -1,8 +1,15 @@
 //! The life of an order after the click: timers, refunds, corrections and returns.
 
+mod batches;
 mod corrections;
+mod facts;
+pub(crate) mod mixed_lines;
 mod refunds;
+mod reservations;
+mod returns;
+mod search;
 mod timers;
+mod withdrawals;
 
 use std::cell::Cell;
 

@@ -1,22 +1,31 @@
 //! The shop's pages as a browser without script uses them: links, forms and cookies.
 
 mod account;
+mod buyer_changes;
 mod campus;
+mod catalogue;
 mod checkout;
 mod console;
 mod console_admission;
+mod console_batches;
+mod console_conflicts;
 mod console_day;
+mod console_documents;
 mod console_drop;
+mod console_editing;
 mod console_files;
+mod console_mailings;
 mod console_orders;
+mod console_packing;
+mod console_refunds;
 mod console_shop;
 mod forms;
 mod guesses;
+mod level_2;
 mod losers;
 mod orders;
 mod outcome;
 mod pictures;
-mod plans;
 mod priority;
 mod refusals;
 mod rush;

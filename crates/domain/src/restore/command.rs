@@ -102,7 +102,7 @@ pub enum ReopeningStep {
     /// The attempt has claimed the bucket, and compared the shop with it.
     Compare,
     /// The attempt has ended without opening the shop.
-    Withdraw,
+    Abort,
     /// The bucket was cleaned up after a withdrawal, or a late comparison has found nothing.
     Finish,
     /// A late comparison has found lost orders.

@@ -36,7 +36,7 @@ impl Rule for ReopeningReport {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        use ReopeningStage::{Begun, Compared, OrdersLost, Uncompared, Withdrawn};
+        use ReopeningStage::{Aborted, Begun, Compared, OrdersLost, Uncompared};
 
         if self.step == ReopeningStep::Begin {
             return begin(draft, self.attempt);
@@ -48,9 +48,9 @@ impl Rule for ReopeningReport {
         let stage = match (row.stage, self.step) {
             (Begun | Compared, ReopeningStep::Renew) => row.stage,
             (Begun, ReopeningStep::Compare) => Compared,
-            (Begun | Compared | Withdrawn, ReopeningStep::Withdraw) => Withdrawn,
+            (Begun | Compared | Aborted, ReopeningStep::Abort) => Aborted,
             (Uncompared, ReopeningStep::FindLostOrders) => OrdersLost,
-            (Withdrawn | Uncompared, ReopeningStep::Finish) => {
+            (Aborted | Uncompared, ReopeningStep::Finish) => {
                 draft.delete::<Reopening>(());
                 return Ok(Done::Accepted);
             }

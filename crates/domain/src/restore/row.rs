@@ -127,7 +127,7 @@ pub enum ReopeningStage {
     /// It has claimed the bucket, and has then compared the shop with it.
     Compared,
     /// It was refused or abandoned, so what it has written to the bucket must be deleted.
-    Withdrawn,
+    Aborted,
     /// The shop has opened without a comparison with its bucket, which the leader must make up for.
     Uncompared,
     /// That comparison has found changes of orders that the shop lacks.

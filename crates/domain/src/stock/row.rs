@@ -171,9 +171,9 @@ impl Reason {
 /// Units going from one state of a pool to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Movement {
-    /// UnitState that shrinks.
+    /// The state that shrinks.
     pub from: UnitState,
-    /// UnitState that grows.
+    /// The state that grows.
     pub to: UnitState,
     /// Units, at least 1.
     pub quantity: u64,

@@ -1,7 +1,7 @@
 //! The progress of a reopening in the log, and the refunds that it records.
 
 use firstcome_domain::command::ReopeningStep::{
-    Begin, Compare, FindLostOrders, Finish, Renew, Withdraw,
+    Abort, Begin, Compare, FindLostOrders, Finish, Renew,
 };
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
@@ -55,22 +55,22 @@ fn only_one_attempt_runs_and_only_while_the_shop_is_on_hold() {
     assert!(!takes(&mut Shop::at(Level::NEWEST), 1, Begin));
     let mut shop = on_hold(Level::NEWEST);
     assert!(takes(&mut shop, 1, Begin) && takes(&mut shop, 1, Renew));
-    for step in [Begin, Renew, Compare, Withdraw, Finish] {
+    for step in [Begin, Renew, Compare, Abort, Finish] {
         assert!(!takes(&mut shop, 2, step), "{step:?}");
     }
-    assert!(takes(&mut shop, 1, Withdraw));
+    assert!(takes(&mut shop, 1, Abort));
     assert!(!takes(&mut shop, 1, Renew) && !takes(&mut shop, 1, Compare));
     assert!(takes(&mut shop, 2, Begin));
     assert!(!takes(&mut shop, 1, Finish));
     assert!(takes(&mut shop, 2, Compare));
     shop.done(ADMIN, RELEASE);
     assert_eq!(stage(&shop), None);
-    assert!(!takes(&mut shop, 2, Withdraw), "an open shop keeps its claim");
+    assert!(!takes(&mut shop, 2, Abort), "an open shop keeps its claim");
 }
 
 #[test]
 fn a_shop_that_opens_without_a_comparison_owes_one() {
-    for steps in [&[][..], &[Begin], &[Begin, Compare, Withdraw]] {
+    for steps in [&[][..], &[Begin], &[Begin, Compare, Abort]] {
         let mut shop = on_hold(Level::NEWEST);
         assert!(steps.iter().all(|step| takes(&mut shop, 1, *step)));
         shop.done(ADMIN, RELEASE);

@@ -1,6 +1,6 @@
 //! The right to run the one attempt at a reopening, which is kept in the log.
 //!
-//! An attempt renews its lease every second. If it stops, the leader withdraws it, and deletes what it
+//! An attempt renews its lease every second. If it stops, the leader aborts it, and deletes what it
 //! has written to the bucket. Below feature level 7 nothing is stored, and every step is granted.
 
 use std::time::Duration;

@@ -118,8 +118,8 @@ impl Reopener<'_> {
 
     async fn try_to_advance(&self, row: &Reopening) -> Result<(), BackupError> {
         let step = match row.stage {
-            ReopeningStage::Begun | ReopeningStage::Compared => ReopeningStep::Withdraw,
-            ReopeningStage::Withdrawn => {
+            ReopeningStage::Begun | ReopeningStage::Compared => ReopeningStep::Abort,
+            ReopeningStage::Aborted => {
                 self.clean_up_bucket().await?;
                 ReopeningStep::Finish
             }

@@ -160,7 +160,7 @@ impl Reopener<'_> {
             () = lease.renew_until_lost() => Err(ReopenError::Interrupted),
         };
         if result.is_err()
-            && let Err(error) = self.withdraw(&lease).await
+            && let Err(error) = self.abort(&lease).await
         {
             tracing::warn!(%error, "the bucket may still name this history as the current one");
         }
@@ -349,8 +349,8 @@ impl Reopener<'_> {
     }
 
     /// Ends an attempt that has not opened the shop. If this fails, the leader finishes it.
-    async fn withdraw(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
-        lease.report(ReopeningStep::Withdraw).await?;
+    async fn abort(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
+        lease.report(ReopeningStep::Abort).await?;
         self.node.linearize().await?;
         // Another attempt may have taken over, and then the claim is its own.
         if lease::is_held(self.node)? {

@@ -34,8 +34,8 @@ pub(crate) fn all() -> Values {
 }
 
 pub(crate) fn stages() -> Vec<ReopeningStage> {
-    use ReopeningStage::{Begun, Compared, OrdersLost, Uncompared, Withdrawn};
-    vec![Begun, Compared, Withdrawn, Uncompared, OrdersLost]
+    use ReopeningStage::{Aborted, Begun, Compared, OrdersLost, Uncompared};
+    vec![Begun, Compared, Aborted, Uncompared, OrdersLost]
 }
 
 pub(crate) fn warnings() -> Vec<Warning> {

@@ -1,0 +1,11 @@
+//! Changing and repeating a sale, and what its buyers are told.
+
+mod hoarding;
+mod level_2;
+pub(crate) mod line;
+mod line_mails;
+mod messages;
+mod next_drop;
+mod prices;
+mod reminders;
+mod second_drop;

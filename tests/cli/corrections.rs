@@ -1,0 +1,254 @@
+//! Correcting sales, orders and transfers on the command line.
+
+use serde_json::json;
+
+use crate::orders::{HOME, Shop};
+use crate::support::cluster::until;
+
+#[test]
+fn a_new_price_names_the_sales_that_keep_their_own() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
+    let create = format!("sale create --product {lamp} --units 1 --opens-at +1h");
+    let follows = shop.field(&format!("{create} --title Drop"), "id");
+    let own = shop.field(&format!("{create} --title Friends --price 9EUR"), "id");
+    let printed = shop.exits(0, &format!("product update {lamp} --price 129EUR"));
+    assert!(printed.contains(&format!("{own} (Friends) keeps its own price, 9.00")), "{printed}");
+    assert!(!printed.contains(&format!("{follows} (Drop) keeps")), "{printed}");
+    assert_eq!(shop.json(&format!("sale show {follows}"))["price"]["amount"], 12_900);
+
+    let until = |value: &str| {
+        shop.json(&format!("product update {lamp} --cancel-until={value}"))["cancel_until"].clone()
+    };
+    assert!(until("+2h").is_string());
+    assert!(until("").is_null());
+}
+
+#[test]
+fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
+    let shop = Shop::start();
+    let runner = shop.field("product create --name Runner --price 99EUR --stock 0", "id");
+    let [small, large] = [41, 42].map(|size| {
+        shop.field(
+            &format!("product create --parent {runner} --option Size={size} --stock 3"),
+            "id",
+        )
+    });
+    let terms = "--opens-at now --limit-per-customer 2 --waitlist";
+    let create = format!("sale create --product {runner} --title Drop --variant {small}=2 {terms}");
+    let sale = shop.field(&create, "id");
+    let added = shop.json(&format!("sale add-variant {sale} --product {large} --units 2"));
+    let first = added["variants"][0]["sale_id"].as_str().expect("a sale");
+
+    let order = shop.field(&format!("order create --sale {first} --address {HOME}"), "number");
+    shop.exits(0, &format!("order pay {order}"));
+    let exchanged = shop.json(&format!("order exchange {order} --from {small} --to {large}"));
+    assert_eq!(exchanged["lines"][0]["product_id"], large.as_str());
+    let again = shop.exits(1, &format!("order exchange {order} --from {small} --to {large}"));
+    assert!(again.contains("must name one line of this order"), "{again}");
+
+    assert_eq!(shop.json(&format!("message audience {runner}"))["buyers"], 1);
+    let send = format!("message send {sale} --title Late --text Sorry --to");
+    assert!(
+        shop.exits(64, &format!("{send} everybody"))
+            .contains("use buyers, line, all or called_off")
+    );
+    let message = shop.field(&format!("{send} buyers"), "id");
+    until("the message is sent", || {
+        (shop.json(&format!("message show {message}"))["status"] == "sent").then_some(())
+    });
+
+    assert!(shop.exits(0, "message list").contains("Late"));
+    assert!(shop.exits(1, &format!("message stop {message}")).contains("have left"));
+
+    shop.exits(64, &format!("sale call-off {sale}"));
+    assert!(shop.json(&format!("sale call-off {sale} --reason Fire"))["called_off_at"].is_string());
+    assert_eq!(shop.json(&format!("order show {order}"))["status"], "canceled");
+    let totals = shop.exits(0, &format!("sale totals {sale}"));
+    assert!(totals.contains("call_off.orders_left"), "{totals}");
+}
+
+#[test]
+fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --waitlist", "id");
+    let buy = || {
+        let create = format!("order create --product {lamp} --quantity 2 --address {HOME}");
+        let number = shop.field(&create, "number");
+        shop.exits(0, &format!("order pay {number}"));
+        number
+    };
+    let kept = buy();
+    let canceled = buy();
+    shop.exits(64, &format!("order cancel {canceled} --scrap"));
+    shop.exits(0, &format!("order cancel {canceled} --staff --scrap"));
+    let stock = &shop.json(&format!("product show {lamp}"))["stock"];
+    assert_eq!(json!([stock["available"], stock["scrapped"]]), json!([0, 2]));
+
+    shop.exits(0, &format!("order ship {kept}"));
+    let asked = shop.json(&format!("order return {kept} --line {lamp}=1"));
+    assert_eq!(asked["lines"][0]["returning_quantity"], 1);
+
+    let ann = format!("--subject usr_{:026}", 1);
+    let join = format!("waitlist join --product {lamp} --quantity 3 --address {HOME} {ann}");
+    let place = shop.field(&join, "id");
+    let update = format!("waitlist update {place} {ann} --quantity");
+    assert_eq!(shop.json(&format!("{update} 2"))["quantity"], 2);
+    assert!(shop.exits(1, &format!("{update} 3")).contains("lowered"));
+}
+
+#[test]
+fn staff_record_a_short_transfer_and_decide_about_a_withdrawal() {
+    let shop = Shop::start();
+    shop.exits(0, "shop set withdrawal=true");
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let order =
+        shop.field(&format!("order create --product {lamp} --quantity 3 --address {HOME}"), "id");
+    let settle = format!("order settle {order} --amount 29 --received-at -2d");
+    assert!(shop.exits(1, &settle).contains("not the order's total"));
+    assert_eq!(shop.json(&format!("{settle} --accept-difference"))["status"], "paid");
+
+    let parcels = shop.exits(0, "export parcels --due --reason courier");
+    assert_eq!(parcels.lines().count(), 2, "{parcels}");
+    assert_eq!(shop.json(&format!("order withdraw {order} --name Ann"))["effect"], "with_staff");
+    assert!(shop.exits(0, "order list --staff --attention withdrawal").contains(&order));
+    shop.exits(64, &format!("order decide-withdrawal {order} --reject"));
+    let decided = shop.json(&format!("order decide-withdrawal {order} --accept --shipped"));
+    assert_eq!(decided["status"], "return_requested");
+    shop.exits(0, &format!("order receive-return {order} --good {lamp}=1 --damaged {lamp}=1"));
+    shop.exits(0, &format!("order acknowledge {order}"));
+
+    let rows = shop.exits(0, "export transactions --after -3d");
+    assert!(
+        rows.contains(",payment,") && rows.contains(",29.00,") && rows.contains(",-20.00,"),
+        "{rows}"
+    );
+}
+
+#[test]
+fn staff_find_an_order_correct_its_transfers_and_record_its_withdrawal() {
+    let shop = Shop::start();
+    shop.exits(0, "shop set withdrawal=true time_zone=UTC");
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let order = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");
+    assert_eq!(
+        shop.json(&format!("order search Order {order} thanks"))["orders"][0]["number"],
+        order
+    );
+    assert!(shop.exits(0, "order search nobody").contains("searched 1 order back to"));
+
+    let missing = |line: &str| shop.json(line)["payment"]["missing"]["amount"].take();
+    assert!(shop.exits(1, &format!("order waive {order}")).contains("nothing_received"));
+    for _retry in 0..2 {
+        assert_eq!(missing(&format!("order transfer {order} --amount 0.90 --key first")), 910);
+    }
+    assert_eq!(missing(&format!("order transfer {order} --amount 9.00")), 10);
+    assert_eq!(missing(&format!("order reverse-transfer {order} --number 1")), 100);
+    assert_eq!(missing(&format!("order reverse-transfer {order} --number 2 --amount 9.50")), 50);
+    let paid = shop.json(&format!("order waive {order}"));
+    let day = &paid["paid_at"].as_str().expect("a time")[..10];
+    let month = &day[..7];
+    let summary = shop.exits(0, &format!("export month-summary --month {month}"));
+    assert!(summary.contains(",9.50,0.00,9.50"), "{summary}");
+    let statement =
+        shop.json(&format!("order record-withdrawal {order} --name Ann --received-at {day}"));
+    assert_eq!(statement["effect"], "refunded");
+}
+
+#[test]
+fn a_transfer_for_a_reinstated_order_says_how_to_pay_the_new_one() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
+    let old = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");
+    let transfer = |order: &str| format!("order transfer {order} --amount 10.00");
+    assert!(!shop.exits(0, &transfer(&old)).contains("reverse-transfer"));
+    shop.exits(0, &format!("order reverse-transfer {old} --number 1"));
+    let new = shop.field(&format!("order reinstate {old}"), "id");
+
+    let printed = shop.exits(0, &transfer(&old));
+    let undo = format!("order reverse-transfer {old} --number 2");
+    assert!(
+        printed.contains(&format!("reinstated as {new}")) && printed.contains(&undo),
+        "{printed}"
+    );
+    shop.exits(0, &undo);
+    assert_eq!(shop.field(&transfer(&new), "status"), "paid");
+}
+
+#[test]
+fn a_withdrawn_code_is_refused() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --no-shipping", "id");
+    let terms = "--units 1 --opens-at now --access code";
+    let sale = shop.field(&format!("sale create --product {lamp} --title Drop {terms}"), "id");
+    let codes = shop.json(&format!("sale access-codes {sale} --count 1"));
+    let code = codes["codes"][0].as_str().expect("a code");
+    assert_eq!(shop.json(&format!("sale revoke-codes {sale} {code}"))["revoked"], 1);
+    let refused = shop.exits(1, &format!("order create --sale {sale} --access-code {code}"));
+    assert!(refused.contains("access_code_invalid"), "{refused}");
+}
+
+#[test]
+fn the_seller_sees_customers_parcels_and_revenue() {
+    let shop = Shop::start();
+    let runner = shop.field("product create --name Runner --price 119EUR --stock 0", "id");
+    let [small, large] = [41, 42].map(|size| {
+        shop.field(
+            &format!("product create --parent {runner} --option Size={size} --stock 3"),
+            "id",
+        )
+    });
+    let sorted = shop.json(&format!("product update {runner} --sort-variants {large},{small}"));
+    assert_eq!(sorted["variants"][0]["id"], large.as_str());
+    assert!(
+        shop.exits(1, &format!("product update {runner} --sort-variants {large}"))
+            .contains("each variant")
+    );
+
+    shop.exits(64, "shop set currency=EUR --shipping *=0EUR@much");
+    shop.exits(0, "shop set currency=EUR --shipping *=0EUR@19");
+    let order = shop.field(&format!("order create --product {small} --address {HOME}"), "id");
+    shop.exits(0, &format!("order pay {order}"));
+    assert_eq!(shop.json(&format!("order show {order}"))["tax"]["amount"], 1_900);
+    assert_eq!(shop.json(&format!("order customers {order}"))["data"][0]["name"], "Kim");
+    assert!(shop.exits(0, "export parcels --reason Courier").contains("1 x Runner"));
+    assert!(shop.exits(0, "payment revenue --days 2").contains("119.00"));
+}
+
+#[test]
+fn a_new_sale_shows_its_warnings_and_can_have_the_consoles_defaults() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
+    let draw = format!(
+        "sale create --product {lamp} --title Drop --opens-at +1h --opening draw --randomness local"
+    );
+    let printed = shop.exits(0, &format!("{draw} --units 1"));
+    assert!(
+        printed.contains("(draw_pay_time)") && printed.contains("(general_stock)"),
+        "{printed}"
+    );
+    let first = shop.json("sale list")["data"][0]["id"].as_str().expect("a sale").to_owned();
+    let printed = shop.exits(0, &format!("sale call-off {first} --reason Typo"));
+    assert!(printed.contains("anybody can buy them now"), "{printed}");
+
+    let sale =
+        shop.json(&format!("{draw} --units 30 --restock --safe-defaults --ships-from 2099-03-01"));
+    let facts = json!([
+        sale["pay_within_seconds"],
+        sale["warnings"],
+        sale["stock"]["available"],
+        sale["ships_from"]
+    ]);
+    assert_eq!(facts, json!([43_200, [], 30, "2099-03-01"]));
+    assert_eq!(shop.json(&format!("product show {lamp}"))["sale_only"], true);
+    let cap = shop.field("product create --name Cap --price 9EUR --stock 1", "id");
+    let draft = shop.field(
+        &format!("sale create --product {cap} --title Later --units 1 --opens-at now --draft"),
+        "id",
+    );
+    assert!(shop.exits(0, "sale list").contains("open (draft)"));
+    shop.exits(0, &format!("sale update {draft} --draft false --safe-defaults"));
+    assert_eq!(shop.json(&format!("product show {cap}"))["sale_only"], true);
+    let printed = shop.exits(0, "shop set payment_instructions=IBAN");
+    assert!(printed.contains("settings set pay_within_seconds=432000"), "{printed}");
+}
