@@ -14,8 +14,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
-from mail_node import MailServer, in_parallel, start, time_of_code, wait_until
-from mailings import DRAW, Shop
+from mail_node import MailServer, Shop, in_parallel, start, time_of_code, wait_until
+
+DRAW = {"opening": {"mode": "draw", "randomness": "local"}}
 
 OPENS_IN = 1800
 CODES = 20

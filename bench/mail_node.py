@@ -11,10 +11,12 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 CLIENTS = 8
+ADDRESS = {"recipient": "Ann", "phone": "01012345678", "country": "KR", "postcode": "04524", "line1": "A 1"}
 
 
 class MailServer(socketserver.ThreadingTCPServer):
@@ -138,3 +140,36 @@ def time_of_code(node: Node, server: MailServer, name: str) -> float:
     address = f"{name}@example.com"
     wait_until("the code has left", lambda: address in dict(server.accepted[seen:]))
     return dict(server.accepted[seen:])[address] - began
+
+
+class Shop:
+    """A node with an admin, and the tokens of its buyers."""
+
+    def __init__(self, node: Node, server: MailServer) -> None:
+        self.node, self.server = node, server
+        self.admin = node.run("token --role admin --ttl 1h")
+        self.tokens: list[str] = []
+
+    def staff(self, path: str, body: dict[str, Any] | None = None) -> Any:
+        """On a new connection, because the node closes idle ones."""
+        node = Node(self.node.binary, self.node.address, self.node.pid)
+        return node.send("GET", path, None, self.admin) if body is None else node.post(path, body, self.admin)
+
+    def settle(self) -> None:
+        waiting = "/v1/admin/effects?state=waiting&limit=1"
+        wait_until("no mail waits", lambda: not self.staff(waiting)["data"])
+        time.sleep(2)
+
+    def sign_up(self, people: int) -> None:
+        def create(_: int) -> None:
+            account = self.node.post("/v1/bench/accounts", {"address": ADDRESS}, self.admin)
+            self.tokens.append(account["access_token"])
+
+        in_parallel(create, people)
+
+    def sale(self, units: int, opens_in: float, more: dict[str, Any]) -> str:
+        price = {"amount": 15000, "currency": "KRW"}
+        product = {"name": "Lamp", "price": price, "stock": units, "no_shipping": True}
+        opens_at = (datetime.now(UTC) + timedelta(seconds=opens_in)).isoformat(timespec="milliseconds")
+        sale = {"product_id": self.staff("/v1/admin/products", product)["id"], "title": "Drop", "units": units}
+        return str(self.staff("/v1/admin/sales", sale | {"opens_at": opens_at} | more)["id"])

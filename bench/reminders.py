@@ -23,8 +23,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from mail_node import MailServer, Node, in_parallel, time_of_code, wait_until
-from mailings import ADDRESS
+from mail_node import ADDRESS, MailServer, Node, in_parallel, time_of_code, wait_until
 
 NAMES = ["n1", "n2", "n3"]
 TITLE = b"Drop"
