@@ -191,6 +191,6 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.webhook }} was not told of events for {{ $value | humanizeDuration }}."
+          summary: "{{ $labels.webhook }} has not received events for {{ $value | humanizeDuration }}."
           description: firstcome webhook deliveries says why the last attempts failed. Nothing is lost while events are kept (event_retention_seconds).
           runbook_url: "{{ $externalLabels.shop_url }}/manual/integrate/events#webhooks"

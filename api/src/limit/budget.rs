@@ -220,7 +220,7 @@ impl Budgets {
             refusals.get_or_create(&labels).inc_by(slots.refusals.get());
         }
         registry.register("budget_requests", "Requests in flight, by kind", used);
-        registry.register("budget_requests_max", "How many there may be, by kind", sizes);
+        registry.register("budget_requests_max", "Limit on requests in flight, by kind", sizes);
         let help = "Requests refused because their budget was full";
         registry.register("budget_refusals", help, refusals);
     }

@@ -37,7 +37,7 @@ const TAGS: [(&str, &str); 26] = [
     ("staff: payments", "Payments of all customers, and the books of providers."),
     ("staff: users", "Customers, staff, and tokens for a shop's own server."),
     ("staff: API keys", "Keys for programs."),
-    ("staff: webhooks", "Servers that are told of events."),
+    ("staff: webhooks", "Servers that receive events."),
     ("staff: records", "Events, stock movements, and the order archive."),
     ("staff: files", "CSV files for spreadsheets."),
     ("staff: audit", "What staff did."),

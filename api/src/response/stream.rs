@@ -108,12 +108,12 @@ impl Streams {
         let is_staff = caller.is_some_and(Caller::is_staff);
         let mut limits = Vec::new();
         if let Some(ClientAddress { ip, is_shared }) = address {
-            let own = if !is_shared { Some(network(ip)) } else { None };
+            let own = if is_shared { None } else { Some(network(ip)) };
             limits.extend(match caller {
                 Some(caller) => Some((Client::Account(caller.id), ACCOUNT_MAX)),
                 None => own.map(|own| (Client::Anonymous(own), ADDRESS_MAX)),
             });
-            let watcher = if !is_staff { own } else { None };
+            let watcher = if is_staff { None } else { own };
             limits.extend(watcher.map(|own| (Client::Address(own), self.address_max)));
             let wider = watcher.and_then(key::Client::network_of);
             limits.extend(wider.map(|wider| (Client::Network(wider), self.network_max)));
@@ -160,7 +160,7 @@ impl Streams {
             refusals.get_or_create(&labels).inc_by(share.refusals);
         }
         registry.register("streams", "Open streams and downloads, by share", used);
-        registry.register("streams_max", "How many there may be, by share", sizes);
+        registry.register("streams_max", "Limit on open streams and downloads, by share", sizes);
         registry.register(
             "streams_refused",
             "Streams refused because their share was full",

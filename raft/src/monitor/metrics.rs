@@ -38,12 +38,12 @@ fn leadership(core: &Core, registry: &mut Registry) {
     gauge(registry, "raft_term", "Current term", metrics.current_term);
     let leads = u32::from(leader == Some(core.id()));
     gauge(registry, "raft_is_leader", "1 on the leader", leads);
-    let help = "1 if a leader was heard of lately";
+    let help = "1 if this node has recently heard from a leader";
     gauge(registry, "raft_has_leader", help, u32::from(leader.is_some()));
     let help = "Leaders that this node has seen take over";
     registry.register("raft_leader_changes", help, core.counters.leader_changes.clone());
-    gauge(registry, "raft_log_index", "Last log index here", last);
-    gauge(registry, "raft_committed_index", "Last index known to be decided", committed);
+    gauge(registry, "raft_log_index", "Index of the last log entry on this node", last);
+    gauge(registry, "raft_committed_index", "Last index known to be committed", committed);
     gauge(registry, "raft_applied_index", "Last applied revision", applied);
     gauge(registry, "raft_purged_index", "Last index that is gone from the log", purged);
     let lags = Family::<[_; 1], Gauge>::default();
@@ -57,7 +57,7 @@ fn leadership(core: &Core, registry: &mut Registry) {
         let lag = i64::try_from(lag).unwrap_or(i64::MAX);
         lags.get_or_create(&[("peer", member.name.clone())]).set(lag);
     }
-    let help = "Log entries that a member does not have yet; the leader knows";
+    let help = "Log entries that a member does not have yet, as reported by the leader";
     registry.register("raft_peer_lag_entries", help, lags);
     let round_trips = Family::<[_; 1], Gauge<f64, AtomicU64>>::default();
     for (id, link) in core.links.own() {
@@ -65,10 +65,14 @@ fn leadership(core: &Core, registry: &mut Registry) {
             round_trips.get_or_create(&[("peer", member.name.clone())]).set(time.as_secs_f64());
         }
     }
-    registry.register("peer_round_trip_seconds", "Time of a ping to a member", round_trips);
+    registry.register(
+        "peer_round_trip_seconds",
+        "Round-trip time of a ping to a member",
+        round_trips,
+    );
     let help = "Snapshots that this node began to send";
     registry.register("snapshots_sent", help, core.transfers.sent.clone());
-    let help = "Questions to a majority for linearizable reads";
+    let help = "Quorum confirmations requested for linearizable reads";
     registry.register("read_index_rounds", help, core.counters.read_index_rounds.clone());
     let waits = core.applied.waiting();
     gauge(registry, "revision_waits", "Requests waiting for a revision to be applied", waits);
@@ -78,19 +82,23 @@ fn commands(core: &Core, registry: &mut Registry) {
     let counters = &core.counters;
     for (name, help, counter) in [
         ("commands_proposed", "Commands that this node proposed for clients", &counters.proposed),
-        ("commands_forwarded", "Attempts to have another node decide them", &counters.forwarded),
+        ("commands_forwarded", "Attempts to forward a command to the leader", &counters.forwarded),
         ("commands_encoded", "Commands encoded here", &counters.commands_encoded),
         ("commands_decoded", "Commands decoded here", &counters.commands_decoded),
         ("early_refusals", "Commands refused without a log entry", &counters.early),
-        ("commands_unknown", "Commands of which nobody knows the outcome", &counters.unknown),
-        ("commands_overloaded", "Commands refused as too many at once", &counters.overloaded),
-        ("commands_no_quorum", "Commands refused for want of a majority", &counters.no_quorum),
+        ("commands_unknown", "Commands whose outcome is unknown", &counters.unknown),
+        (
+            "commands_overloaded",
+            "Commands refused because too many were in flight",
+            &counters.overloaded,
+        ),
+        ("commands_no_quorum", "Commands refused because there was no quorum", &counters.no_quorum),
     ] {
         registry.register(name, help, counter.clone());
     }
     let in_flight = core.admission.in_flight();
-    gauge(registry, "commands_in_flight", "Commands taken and not answered yet", in_flight);
-    let help = "How many there may be (admission.queue)";
+    gauge(registry, "commands_in_flight", "Commands accepted and not answered yet", in_flight);
+    let help = "Limit on commands in flight (admission.queue)";
     gauge(registry, "commands_in_flight_max", help, core.options.admission_queue);
     let help = "Time from a proposal to its decision, on the node that took the request";
     registry.register("command_duration_seconds", help, counters.decisions.clone());
@@ -107,7 +115,7 @@ fn machine(core: &Core, registry: &mut Registry) {
     gauge(registry, "clock_fit", "1 if this clock is fit to lead", fit);
     let ahead = seconds(core.clock.log_time_ahead_ms());
     gauge(registry, "log_time_ahead_seconds", "Log time ahead of the clocks", ahead);
-    let help = "Room on the disk of the data directory";
+    let help = "Free space on the disk of the data directory";
     gauge(registry, "disk_free_bytes", help, core.disk_space.free_bytes());
     let low = u32::from(core.disk_space.is_low());
     gauge(registry, "disk_low", "1 if less than disk.low is left", low);

@@ -236,7 +236,11 @@ impl Log {
     pub fn register_metrics(&self, registry: &mut Registry) {
         let Counters { entries, bytes, syncs } = &self.shared().counters;
         registry.register("log_entries", "Entries written to the log", entries.clone());
-        registry.register("log_entry_bytes", "Bytes of these entries", bytes.clone());
+        registry.register(
+            "log_entry_bytes",
+            "Bytes of the entries written to the log",
+            bytes.clone(),
+        );
         let help = "Time that the disk took to make a batch of entries durable (fsync)";
         registry.register("log_sync_duration_seconds", help, syncs.clone());
         let size = ConstGauge::new(self.file_bytes());

@@ -117,8 +117,12 @@ impl Connections {
         let state = self.state.lock();
         let help = "Open client connections; each further HTTP/2 request counts as one";
         registry.register("connections", help, ConstGauge::new(state.open));
-        registry.register("connections_max", "How many there may be", ConstGauge::new(max));
-        let help = "Connections that give way to new ones";
+        registry.register(
+            "connections_max",
+            "Limit on open client connections",
+            ConstGauge::new(max),
+        );
+        let help = "Idle connections, which a new one may evict";
         registry.register("connections_idle", help, ConstGauge::new(state.idle.len()));
         let help = "Idle connections that were closed to make room";
         registry.register("connections_evicted", help, ConstCounter::new(state.evictions));

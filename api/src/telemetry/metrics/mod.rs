@@ -96,7 +96,7 @@ impl Metrics {
     pub(crate) fn register(&self, registry: &mut Registry) {
         let help = "Responses by route, method and status";
         registry.register("http_requests", help, self.requests.clone());
-        let help = "Time from the head of a request to that of its response";
+        let help = "Time from receiving the headers of a request to sending those of its response";
         registry.register("http_request_duration_seconds", help, self.durations.clone());
         let help = "Refusals and failures by code, as /manual/reference/errors explains them";
         registry.register("http_problems", help, self.problems.clone());

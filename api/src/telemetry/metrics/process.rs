@@ -26,17 +26,25 @@ fn read(registry: &mut Registry) -> procfs::ProcResult<()> {
     let ticks = procfs::ticks_per_second().max(1);
     let seconds = |count: u64| Duration::from_millis(count * 1000 / ticks).as_secs_f64();
     let cpu = ConstCounter::new(seconds(stat.utime + stat.stime));
-    registry.register("process_cpu_seconds", "CPU time, by the program and for it", cpu);
+    registry.register("process_cpu_seconds", "User and system CPU time", cpu);
     let memory = ConstGauge::new(stat.rss * procfs::page_size());
     registry.register("process_resident_memory_bytes", "Resident memory", memory);
     let files = ConstGauge::new(process.fd_count()?);
     registry.register("process_open_fds", "Open files and connections", files);
     if let procfs::process::LimitValue::Value(most) = process.limits()?.max_open_files.soft_limit {
-        registry.register("process_max_fds", "How many there may be", ConstGauge::new(most));
+        registry.register(
+            "process_max_fds",
+            "Limit on open files and connections",
+            ConstGauge::new(most),
+        );
     }
     // Last, because a sandbox may hide `/proc/stat`.
     let booted = Duration::from_secs(procfs::boot_time_secs()?).as_secs_f64();
     let started = ConstGauge::new(booted + seconds(stat.starttime));
-    registry.register("process_start_time_seconds", "Start, in seconds since 1970", started);
+    registry.register(
+        "process_start_time_seconds",
+        "Start time of the process, in seconds since 1970",
+        started,
+    );
     Ok(())
 }

@@ -159,7 +159,7 @@ pub fn register_metrics(alarms: &[Alarm], registry: &mut Registry) {
         let is_raised = alarms.iter().any(|alarm| alarm.name == check.name);
         gauges.get_or_create(&[("name", check.name)]).set(is_raised.into());
     }
-    registry.register("alarm", "1 while this node sees the alarm without asking others", gauges);
+    registry.register("alarm", "1 while this node detects the alarm by itself", gauges);
 }
 
 /// Logs the alarms of this node when they begin and end, for as long as it runs.

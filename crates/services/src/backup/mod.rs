@@ -330,7 +330,7 @@ impl Backups {
     pub fn register_metrics(&self, registry: &mut Registry) {
         let all = self.progress.lock();
         let overdue = all.iter().flatten().map(|it| it.due_at.elapsed()).max().unwrap_or_default();
-        let help = "How long this node has owed a backup; the leader leaves them to the others";
+        let help = "How long a scheduled backup has been overdue on this node; the leader leaves backups to the others";
         registry.register("backup_overdue_seconds", help, ConstGauge::new(overdue.as_secs()));
         let calls = ConstCounter::new(self.gate.unprotected_calls().count);
         let help =

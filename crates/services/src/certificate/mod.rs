@@ -160,7 +160,7 @@ impl Certificates {
             let labels = [("usage", usage.word().to_owned()), ("fingerprint", fingerprint)];
             gauges.get_or_create(&labels).set(expires_at.get() / 1000);
         }
-        let help = "When a certificate that this node shows or trusts expires";
+        let help = "Expiry time of each certificate that this node presents or trusts";
         registry.register("certificate_expiry_timestamp_seconds", help, gauges);
     }
 }

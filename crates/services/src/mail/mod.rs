@@ -184,7 +184,7 @@ impl Mailer {
     /// Returns the route in use: the cluster's connection, unless there is none or `cluster.toml`
     /// names a relay.
     pub(crate) fn route(&self) -> Arc<Route> {
-        let stored = if !self.is_configured() { self.stored.read().clone() } else { None };
+        let stored = if self.is_configured() { None } else { self.stored.read().clone() };
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
     }
 
@@ -288,7 +288,11 @@ impl Mailer {
         registry.register("mail_failures", "Failed attempts to send mail in a row", failures);
         let allowed = self.throttle.lock().allowed(Instant::now());
         let allowed = ConstGauge::new(u32::try_from(allowed).unwrap_or(u32::MAX));
-        registry.register("mail_connections", "Mails that may be sent at once now", allowed);
+        registry.register(
+            "mail_connections",
+            "Current limit on mails that are sent at the same time",
+            allowed,
+        );
     }
 }
 

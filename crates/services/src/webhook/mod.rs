@@ -219,8 +219,8 @@ impl WebhookSender {
             enabled.get_or_create(&labels).set(webhook.disabled.is_none().into());
             lags.get_or_create(&labels).set(behind.as_secs_f64());
         }
-        registry.register("webhook_enabled", "1 if the webhook is told of events", enabled);
-        let help = "Age of the oldest event that the webhook was not told of";
+        registry.register("webhook_enabled", "1 if the webhook is enabled", enabled);
+        let help = "Age of the oldest event that was not yet delivered to the webhook";
         registry.register("webhook_lag_seconds", help, lags);
     }
 }
