@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use firstcome_testing::s3::S3;
@@ -78,9 +79,9 @@ fn every_section_with_commands_is_rehearsed() {
     let followed: Vec<_> = scripts.flat_map(|script| script.follows).collect();
     for (name, page) in pages() {
         for (anchor, text) in sections(&page) {
-            let is_followed =
+            let is_covered =
                 followed.contains(&name) || followed.contains(&format!("{name}#{anchor}"));
-            assert!(is_followed || steps(text).is_empty(), "{name}#{anchor} is not rehearsed");
+            assert!(is_covered || steps(text).is_empty(), "{name}#{anchor} is not rehearsed");
         }
     }
 }
@@ -173,13 +174,13 @@ struct Script {
 impl Script {
     fn read(test: &str) -> Self {
         let name = test.replace('_', "-");
-        let text = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the script");
-        let named = text.lines().filter_map(|line| line.strip_prefix(FOLLOWS));
-        let mut follows: Vec<_> = named.map(str::to_owned).collect();
+        let source = fs::read_to_string(format!("{STAGING}/{name}.sh")).expect("the script");
+        let listed = source.lines().filter_map(|line| line.strip_prefix(FOLLOWS));
+        let mut follows: Vec<_> = listed.map(str::to_owned).collect();
         if follows.is_empty() {
             follows.push(name);
         }
-        Self { text, follows }
+        Self { text: source, follows }
     }
 
     /// Returns the text that the operator reads, in order.
@@ -272,22 +273,11 @@ fn listen(
 
 /// Serves one SMTP connection. To stage a failure, a script lists SMTP commands in the file `refused`,
 /// one per line, and this relay then rejects them.
-fn relay(mut stream: &TcpStream, folder: &Path) -> io::Result<()> {
-    stream.write_all(b"220 relay\r\n")?;
-    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
-    while let Some(line) = lines.next() {
+fn relay(stream: &TcpStream, folder: &Path) -> io::Result<()> {
+    crate::support::relay::serve(stream, &Mutex::default(), |command| {
         let refused = fs::read_to_string(folder.join("refused")).unwrap_or_default();
-        if refused.lines().any(|start| line.starts_with(start)) {
-            stream.write_all(b"550 refused\r\n")?;
-            continue;
-        }
-        if line == "DATA" {
-            stream.write_all(b"354 go on\r\n")?;
-            lines.find(|it| it == ".");
-        }
-        stream.write_all(b"250 ok\r\n")?;
-    }
-    Ok(())
+        refused.lines().any(|start| command.starts_with(start))
+    })
 }
 
 /// Serves one HTTP request as a Stripe account without payments.

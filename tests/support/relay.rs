@@ -18,7 +18,7 @@ impl Relay {
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let mails = Arc::clone(&mails);
-                std::thread::spawn(move || serve(&stream, &mails));
+                std::thread::spawn(move || serve(&stream, &mails, |_| false));
             }
         });
         relay
@@ -33,11 +33,20 @@ impl Relay {
     }
 }
 
-/// Serves one SMTP connection, and appends each received mail to `mails`.
-fn serve(mut stream: &TcpStream, mails: &Mutex<Vec<String>>) -> io::Result<()> {
+/// Serves one SMTP connection, and appends each received mail to `mails`. Rejects the SMTP commands
+/// for which `is_refused` returns true.
+pub(crate) fn serve(
+    mut stream: &TcpStream,
+    mails: &Mutex<Vec<String>>,
+    is_refused: impl Fn(&str) -> bool,
+) -> io::Result<()> {
     stream.write_all(b"220 relay\r\n")?;
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     while let Some(line) = lines.next() {
+        if is_refused(&line) {
+            stream.write_all(b"550 refused\r\n")?;
+            continue;
+        }
         if line == "DATA" {
             stream.write_all(b"354 go on\r\n")?;
             let mail: Vec<String> = lines.by_ref().take_while(|line| line != ".").collect();

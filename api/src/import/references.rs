@@ -64,7 +64,7 @@ fn shape_of(cell: &str) -> Option<(String, usize)> {
     let cell = cell.trim_start_matches('#');
     let prefix = cell.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = cell.len() - prefix.len();
-    if digits <= 0 {
+    if digits == 0 {
         return None;
     }
     Some((prefix.to_owned(), digits))

@@ -201,7 +201,9 @@ impl Report {
                 values: Vec::new(),
             }
         });
-        let sheets = if !file.ignored_sheets.is_empty() {
+        let sheets = if file.ignored_sheets.is_empty() {
+            None
+        } else {
             Some(ImportNote {
                 code: "other_sheets".into(),
                 detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
@@ -209,8 +211,6 @@ impl Report {
                 column: None,
                 values: Vec::new(),
             })
-        } else {
-            None
         };
         let values = unread.into_iter().map(|Unread { title, values, lines }| {
             let quoted: Vec<_> = values.iter().map(|it| format!("\"{it}\"")).collect();

@@ -8,7 +8,6 @@ use firstcome_domain::Feature;
 use firstcome_domain::command::OrderShip;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::date::Date;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, OrderNumber, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::value::CARRIER_CHARS_MAX;

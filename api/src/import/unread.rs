@@ -42,10 +42,10 @@ pub(super) fn columns(table: &Table) -> impl Iterator<Item = Unread> {
             }
         }
         let values = values.into_iter().map(shortened).collect();
-        if !lines.is_empty() {
-            Some(Unread { title: title.to_owned(), values, lines })
-        } else {
+        if lines.is_empty() {
             None
+        } else {
+            Some(Unread { title: title.to_owned(), values, lines })
         }
     })
 }

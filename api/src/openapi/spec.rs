@@ -257,7 +257,7 @@ impl Spec {
             Success::List(_) => PAGING.as_slice(),
             _ => &[],
         };
-        let consistency = if self.reads != Reads::None { Some(CONSISTENCY) } else { None };
+        let consistency = if self.reads == Reads::None { None } else { Some(CONSISTENCY) };
         let order = if self.sortable { Some(ORDER) } else { None };
         // A route may describe its own `limit`.
         let paging = paging.iter().filter(|it| self.query.iter().all(|own| own.name != it.name));

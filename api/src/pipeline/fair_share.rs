@@ -20,7 +20,7 @@ pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Re
     let counted = endpoints.app.as_deref().and_then(|app| {
         let peer = *request.extensions().get::<PeerAddress>()?;
         let address = app.options.limits.counted(peer, request.headers(), Budget::PublicRead)?;
-        if !address.is_shared { Some((app, address.ip)) } else { None }
+        if address.is_shared { None } else { Some((app, address.ip)) }
     });
     let Some((app, address)) = counted else { return endpoints.respond(request).await };
     let turns = &app.options.connections.turns;

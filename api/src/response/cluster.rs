@@ -86,7 +86,7 @@ pub(crate) fn quorum_body(quorum: Quorum) -> QuorumBody {
 }
 
 pub(crate) fn link_body((from, to, link): (&Member, &Member, &Link)) -> LinkBody {
-    let round_trip = if link.state != LinkState::Blocked { link.round_trip } else { None };
+    let round_trip = if link.state == LinkState::Blocked { None } else { link.round_trip };
     LinkBody {
         from: from.name.clone(),
         to: to.name.clone(),

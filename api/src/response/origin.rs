@@ -75,15 +75,15 @@ fn find_defect(text: &str, scheme: &str, host: &str) -> Option<&'static str> {
     if host.starts_with('[') {
         let address = host.trim_matches(['[', ']']).parse::<std::net::Ipv6Addr>();
         let is_shortest = address.is_ok_and(|address| format!("[{address}]") == host);
-        return if !is_shortest {
-            Some("browsers send an IPv6 address in its shortest form")
-        } else {
+        return if is_shortest {
             None
+        } else {
+            Some("browsers send an IPv6 address in its shortest form")
         };
     }
     let labels: Vec<&str> = host.trim_end_matches('.').split('.').collect();
     let Some(wildcard) = labels.iter().position(|label| *label == "*") else {
-        return if !labels.iter().all(|label| is_label(label)) { Some(NO_NAME) } else { None };
+        return if labels.iter().all(|label| is_label(label)) { None } else { Some(NO_NAME) };
     };
     let before = &labels[..wildcard];
     let after = &labels[wildcard + 1..];

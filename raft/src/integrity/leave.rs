@@ -66,7 +66,7 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
     let disk = &*options.disk;
     let path = &options.data_dir;
     let has_wrong_checksum = dir::has_wrong_checksum(disk, path);
-    let identity = if !has_wrong_checksum { dir::read_identity(disk, path).ok() } else { None };
+    let identity = if has_wrong_checksum { None } else { dir::read_identity(disk, path).ok() };
     let code = match &error {
         StartError::Storage(error) => storage_exit_code(error),
         StartError::Failed { code, .. } => *code,

@@ -249,11 +249,8 @@ impl Node {
             options,
             application,
         });
-        core.health.disk.lock().repairs = if !core.options.peer_keys.has_certificate() {
-            Some(core.options.repair)
-        } else {
-            None
-        };
+        core.health.disk.lock().repairs =
+            if core.options.peer_keys.has_certificate() { None } else { Some(core.options.repair) };
         scrub::report_repairs(&core);
         let old_id = damage.as_ref().and_then(|record| record.roster.node_id);
         match damage {

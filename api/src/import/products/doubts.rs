@@ -251,10 +251,10 @@ impl Column {
             Topic::Harmless => None,
             Topic::Hides => said.unwrap_or(hides != Some(false)).then_some(Note::MayHide),
             Topic::Shows => {
-                if !said.unwrap_or(hides == Some(false) || is_date) {
-                    Some(Note::MayHide)
-                } else {
+                if said.unwrap_or(hides == Some(false) || is_date) {
                     None
+                } else {
+                    Some(Note::MayHide)
                 }
             }
             Topic::ListPrice if price > 0 => other.map(|_| Note::OtherPrice),

@@ -34,7 +34,7 @@ pub(super) fn decide(
     report: &mut Report,
 ) -> bool {
     let in_file =
-        if !family.has_unclear_status { family.head.flags.get("draft").copied() } else { None };
+        if family.has_unclear_status { None } else { family.head.flags.get("draft").copied() };
     let has_doubts = !family.doubts.is_empty() || family.has_unclear_status;
     let (Target::Named(stored) | Target::Repeated(stored)) = target else {
         let publishes = publish.is_requested && has_doubts && in_file != Some(true);

@@ -90,7 +90,7 @@ pub(super) fn targets(
         products.retain(|product| !product.discontinued);
     }
     for (name, family, target) in open {
-        let products = if same_name != SameName::Create { namesakes.get(&name) } else { None };
+        let products = if same_name == SameName::Create { None } else { namesakes.get(&name) };
         if let Some(found) = products.and_then(|it| by_name(family, it, same_name, fields)) {
             *target = found;
         } else if !used_names.insert(name) {
@@ -140,7 +140,7 @@ fn find_namesakes(
     namesakes: &mut Namesakes,
 ) -> BTreeSet<String> {
     let mut used = BTreeSet::new();
-    let mut next = if !namesakes.is_empty() { Some(None) } else { None };
+    let mut next = if namesakes.is_empty() { None } else { Some(None) };
     while let Some(after) = next {
         let page = rows.products(false, None, Direction::Ascending, after, PAGE_ROWS, |_| true);
         for product in page.items {

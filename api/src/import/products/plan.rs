@@ -52,7 +52,7 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
     let keeps_prices = matches!(target, Target::Named(_))
         && !is_repeat
         && drafts::drop_dated_prices(&mut family, planner.report);
-    let lowest_price = if !keeps_prices { family.lowest_price() } else { None };
+    let lowest_price = if keeps_prices { None } else { family.lowest_price() };
     let target = match target {
         // Staff correct their drafts before they publish them. The same lines must not undo that.
         Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),

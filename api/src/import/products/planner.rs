@@ -120,7 +120,7 @@ impl<'a> Planner<'a> {
     ) {
         self.require_stock(entry, is_parent);
         let revision = self.rows.applied().revision.unwrap_or_default();
-        let stock = if !is_parent { Some(entry.stock.unwrap_or_default()) } else { None };
+        let stock = if is_parent { None } else { Some(entry.stock.unwrap_or_default()) };
         let summary =
             ImportedLine { action: CREATE.into(), stock, ..self.summary(entry, product, &[]) };
         let since = action.since();

@@ -51,10 +51,10 @@ impl Step for Work {
             Task::Update(id, entry) => {
                 let update = |product: &Product| {
                     let changes = changes::of(entry, product);
-                    if !changes.columns.is_empty() {
-                        Some(Action::ProductUpdate(changes.update))
-                    } else {
+                    if changes.columns.is_empty() {
                         None
+                    } else {
+                        Some(Action::ProductUpdate(changes.update))
                     }
                 };
                 change(call, *id, update).await
@@ -63,10 +63,10 @@ impl Step for Work {
                 let set = |product: &Product| {
                     let command =
                         ProductSetStatus { id, if_version: product.row.version, discontinued };
-                    if product.discontinued != discontinued {
-                        Some(Action::ProductSetStatus(command))
-                    } else {
+                    if product.discontinued == discontinued {
                         None
+                    } else {
+                        Some(Action::ProductSetStatus(command))
                     }
                 };
                 change(call, id, set).await

@@ -145,10 +145,10 @@ impl<'r> Planner<'r> {
             // A text has no colon, so it never equals a gist.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
-            let gist = if !source.is_empty() {
-                Some(digest(credit, &format!("from:{source}")))
-            } else {
+            let gist = if source.is_empty() {
                 None
+            } else {
+                Some(digest(credit, &format!("from:{source}")))
             };
             all.push(Digests { line: digest(credit, &letters_of(&words)), gist });
         }

@@ -4,7 +4,6 @@ use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
 use firstcome_domain::Feature;
 use firstcome_domain::command::NewCustomer;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
 use firstcome_domain::value::CountryCode;
 use firstcome_domain::{UserId, View};

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use firstcome_domain::Feature;
 use firstcome_domain::access_code::AccessCode;
 use firstcome_domain::kernel::identity::{Digest, Pass};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{UserId, View};
 use firstcome_secrets::access_code;
 use firstcome_secrets::keys::LoadedKeyring;

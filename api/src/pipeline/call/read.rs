@@ -43,7 +43,7 @@ impl Call {
         let is_staff = self.caller.is_some_and(Caller::sees_hidden);
         let is_typed = self.accepts_typed;
         let key =
-            if !is_staff { Some(CacheKey { operation, path_id, query, is_typed }) } else { None };
+            if is_staff { None } else { Some(CacheKey { operation, path_id, query, is_typed }) };
         let cache = &self.app.responses;
         let now = self.now();
         if let Some(kept) =

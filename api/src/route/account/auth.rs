@@ -127,8 +127,7 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let (_, email) = read_email(&call, &email).await?;
     let work = async {
         // Anything but six digits cannot be the code, so it needs no log entry.
-        let code =
-            if !seeded::is_used_up_here(email) { OneTimeCode::parse(&code, 6) } else { None };
+        let code = if seeded::is_used_up_here(email) { None } else { OneTimeCode::parse(&code, 6) };
         let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
         let mac = CodeScope::sign_up(email).typed_mac(&call, &code).await?;
         let token = draw_secret().map_err(|_| Problem::new(Code::Internal))?;

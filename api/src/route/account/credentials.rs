@@ -5,7 +5,6 @@ use firstcome_domain::Feature;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::kernel::identity::Digest;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::by_email;
 use firstcome_domain::value::{EmailIndex, Sealed};

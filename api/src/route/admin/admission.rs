@@ -59,7 +59,7 @@ fn draw(
     let entries_open_at =
         opening.entries_open_at.as_ref().map(|at| fields.instant(ENTRIES_OPEN_AT, at));
     // Drop the time if `opens_at` is invalid, since the two cannot be compared.
-    let entries_open_at = if !fields.is_wrong("/opens_at") { entries_open_at } else { None };
+    let entries_open_at = if fields.is_wrong("/opens_at") { None } else { entries_open_at };
     let randomness = match opening.randomness.unwrap_or_default() {
         RandomnessKind::Beacon => Randomness::Beacon(call.app.options.beacon_chain.clone()),
         RandomnessKind::Local => {

@@ -166,7 +166,7 @@ pub(crate) fn address_of(
 ) -> Result<Option<DeliveryAddress>, Problem> {
     let is_erased = customer.is_some_and(|user| user.status == UserStatus::Erased);
     let owner = DataKey::of(&call.app.keys, customer)?;
-    let sealed = if !is_erased { order.address.as_ref() } else { None };
+    let sealed = if is_erased { None } else { order.address.as_ref() };
     sealed.map(|sealed| open_address(owner.as_ref(), sealed, order.id)).transpose()
 }
 

@@ -93,7 +93,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
 
 fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
     let url = fields.text("/url", url, WEBHOOK_URL_CHARS_MAX, false);
-    let url_error = if !url.is_empty() { call.app.options.webhooks.url_error(&url) } else { None };
+    let url_error = if url.is_empty() { None } else { call.app.options.webhooks.url_error(&url) };
     if let Some(detail) = url_error {
         fields.wrong("/url", "invalid", detail);
     }

@@ -4,7 +4,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
 use firstcome_domain::Feature;
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Role, UserId, View as _};
 use firstcome_secrets::account;
 use firstcome_secrets::seal::DataKey;

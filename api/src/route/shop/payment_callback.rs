@@ -10,7 +10,6 @@ use firstcome_api_types::payment_method::{ReceivedBody, SandboxCallback};
 use firstcome_domain::command::{PaymentLook, PaymentReport, ProviderReport};
 use firstcome_domain::effect::{Effect, Work};
 use firstcome_domain::id::{EffectId, OrderId};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;

@@ -13,7 +13,6 @@ use firstcome_domain::command::{Reserve, WaitlistJoin, WaitlistLeave, WaitlistLo
 use firstcome_domain::draw::tree::{self, Tree as _};
 use firstcome_domain::draw::{Draw, Lot, tree_of};
 use firstcome_domain::field;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::mailing::people;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;

@@ -204,7 +204,7 @@ async fn a_batch_names_an_intervention_in_a_draw_before_it_makes_one() {
     let sale = shop.draw(&shop.lamp(json!({})).await, 1).await;
     shop.person("ann").await.join(&sale, 1).await;
     advance(&shop.site, 3_600).await;
-    line::drawn(&shop, &sale).await;
+    crate::sales::line::drawn(&shop, &sale).await;
     let orders = shop.get(ORDERS).await["data"].as_array().unwrap().clone();
     let checked = run(&shop, &batch("cancel", &orders, json!({ "dry_run": true }))).await;
     assert_eq!(checked["results"][0]["interventions"], json!(["removed_by_shop"]));

@@ -7,7 +7,7 @@ use super::*;
 use crate::connections::relay_at;
 use crate::keys::{ONE, TWO, known, master, started};
 use crate::mail::relay::Relay;
-use crate::plans::other_shop::Pair;
+use crate::other_shop::Pair;
 use crate::provider::Provider;
 use crate::reconciliation::{self, morning};
 use crate::support::sign_up::PASSWORD;

@@ -1,5 +1,6 @@
 //! Watchers and pollers never lock out buyers.
 
+use crate::mail::until;
 use std::time::Duration;
 
 use firstcome_api::ApiOptions;
@@ -29,15 +30,6 @@ async fn closed_after(site: &Site, path: &str, headers: &str) -> Reply {
     let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\n{headers}\r\n");
     let exchange = tokio::time::timeout(PATIENCE, site.exchange(request.as_bytes()));
     parse(&exchange.await.expect("the node closes the connection"))
-}
-
-async fn until(what: &str, holds: impl AsyncFn() -> bool) {
-    let wait = async {
-        while !holds().await {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, wait).await.expect(what);
 }
 
 #[tokio::test]

@@ -59,8 +59,10 @@ impl MailBlocker {
     pub fn of(code: &str) -> Option<Self> {
         if ACCOUNT_CODES.contains(&code) {
             Some(Self::Account)
+        } else if SERVER_CODES.contains(&code) {
+            Some(Self::Server)
         } else {
-            if SERVER_CODES.contains(&code) { Some(Self::Server) } else { None }
+            None
         }
     }
 }

@@ -11,7 +11,6 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::value::{Millis, Revision};
-use crate::kernel::version::Level;
 use crate::order::lifecycle::{done, load};
 use crate::order::row::Status;
 use crate::outcome::{Done, Kind, Refusal};
@@ -62,7 +61,7 @@ impl Rule for OutageEnd {
 
 /// Returns how far into the future staff may move a payment deadline.
 fn longest_ms(draft: &Draft<'_>) -> i64 {
-    if !draft.has(Feature::OrderDetails) { LEVEL_1_HOLD_MS } else { *PAY_WITHIN_MS.end() }
+    if draft.has(Feature::OrderDetails) { *PAY_WITHIN_MS.end() } else { LEVEL_1_HOLD_MS }
 }
 
 fn pointer(more: ExtensionLength) -> &'static str {

@@ -154,7 +154,7 @@ impl Rule for MasterVersionRetire {
             .filter(|at| draft.now() < *at && !restore::is_repeat(draft, actor));
         if active || wrapped > 0 || not_before.is_some() {
             let wrapped_keys = u32::try_from(wrapped).unwrap_or(u32::MAX);
-            let not_before = if !active { not_before } else { None };
+            let not_before = if active { None } else { not_before };
             return Err(Refusal::KeyVersionInUse { active, wrapped_keys, not_before });
         }
         set_state(version, MasterState::Retired, draft.now());

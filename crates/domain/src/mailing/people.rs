@@ -26,7 +26,7 @@ pub fn pools_of(view: &dyn RowSource, target: PoolId) -> Option<Vec<PoolId>> {
         }
         PoolId::Product(id) => view.get::<Product>(id)?,
     };
-    let own = if !product.is_parent() { Some(product.id) } else { None };
+    let own = if product.is_parent() { None } else { Some(product.id) };
     let pools = product.extra.variants.iter().copied().chain(own).flat_map(|id| {
         let first = (id, false, REVISIONS.0, SaleId::new(0));
         let last = (id, true, REVISIONS.1, SaleId::new(u128::MAX));

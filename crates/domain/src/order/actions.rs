@@ -358,10 +358,10 @@ fn transfers(order: &Order) -> Vec<Action> {
         accept_difference: false,
         late: true,
     };
-    let late = if order.status != Status::PaymentPending {
-        Some(Action::TransferRecord(late))
-    } else {
+    let late = if order.status == Status::PaymentPending {
         None
+    } else {
+        Some(Action::TransferRecord(late))
     };
     [Action::TransferAdd(add)].into_iter().chain(late).collect()
 }

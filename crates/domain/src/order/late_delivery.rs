@@ -48,7 +48,7 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
     period::apply(draft, &mut arrived);
     // The timer may have assumed a later arrival, or the shop may have shortened its window since.
     let stage = order.stage();
-    let promised = if stage.status != Status::Shipping { stage.due_at } else { None };
+    let promised = if stage.status == Status::Shipping { None } else { stage.due_at };
     if arrived.due_at < promised {
         arrived.due_at = promised;
         period::apply(draft, &mut arrived);

@@ -13,7 +13,6 @@ use crate::journal::event::{Event, OrderEvent, PaymentEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
-use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::order::row::Source;
 use crate::order_archive::row::ArchivedOrder;

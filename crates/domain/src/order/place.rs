@@ -15,7 +15,6 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::value::{CountryCode, Currency, RowStamp, Sealed};
-use crate::kernel::version::Level;
 use crate::payment::link::External;
 use crate::payment::row::Payment;
 use crate::person::limit as person;

@@ -15,7 +15,6 @@ use crate::kernel::actor::{Actor, Role};
 use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::LINES_MAX;
-use crate::kernel::version::Level;
 use crate::outcome::Refusal;
 use crate::payment::facts::RefundReason;
 use crate::payment::refunds::{NewRefund, refundable};

@@ -54,7 +54,7 @@ impl Line {
     pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
         let extra = &mut self.extra;
         let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
-        let rate = if !extra.no_shipping { rate } else { None };
+        let rate = if extra.no_shipping { None } else { rate };
         (extra.tax_basis_points, extra.own_tax_basis_points) =
             (rate.unwrap_or(own), rate.map(|_| own));
     }

@@ -10,7 +10,6 @@ use crate::kernel::date::Date;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
-use crate::kernel::version::Level;
 use crate::payment::link::Ending;
 use crate::payment::{closing, hold};
 use crate::sale::lookup::current_ships_from;

@@ -4,7 +4,6 @@ use crate::draft::Draft;
 use crate::effect::row::PaymentCall;
 use crate::effect::rules as effect;
 use crate::kernel::feature::Feature;
-use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::payment::link::{LinkCall, Phase};
 use crate::payment::refunds::next_to_send;
@@ -49,7 +48,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         let not_after = if confirms { pay_by.map(|end| end.plus(-LAST_START_MS)) } else { None };
         // A lookup needs to know when the call that it investigates was started.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
-        let provider = if !is_level_1 { provider } else { None };
+        let provider = if is_level_1 { None } else { provider };
         effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider }, wait_ms);
     }
 }

@@ -9,7 +9,6 @@ use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
-use crate::kernel::version::Level;
 use crate::order::row::Order;
 
 /// The default name of a capture that staff recorded without a provider or a reference.

@@ -9,7 +9,6 @@ use crate::draft::Draft;
 use crate::extension::lazy;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
-use crate::kernel::version::Level;
 use crate::order::row::Order;
 
 /// 15 minutes: Stripe's default limit serves over 20 000 buyers in that time.

@@ -25,7 +25,7 @@ pub(super) fn apply(
     let effect = follow(draft, &order, &mut external, report)?;
     external.open_next();
     let ending =
-        if !external.links.iter().any(PaymentLink::may_be_paid) { external.ending } else { None };
+        if external.links.iter().any(PaymentLink::may_be_paid) { None } else { external.ending };
     order.payment.extra.external = Some(external);
     Ok(done(match (effect, ending) {
         (Effect::Pay, _) => pay(draft, order),

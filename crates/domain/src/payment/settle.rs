@@ -23,7 +23,6 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
-use crate::kernel::version::Level;
 use crate::order::lifecycle as order;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};

@@ -7,7 +7,6 @@ use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
-use crate::kernel::version::Level;
 use crate::order::row::{EndReason, Order};
 use crate::outcome::Refusal;
 use crate::payment::facts::{RefundReason, Review};

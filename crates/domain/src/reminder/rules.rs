@@ -49,7 +49,7 @@ impl Rule for ReminderBook {
         if sale.opens_at <= draft.now() {
             return Err(Refusal::SaleOpen);
         }
-        let variant = if self.sale != sale.id { Some(self.sale) } else { None };
+        let variant = if self.sale == sale.id { None } else { Some(self.sale) };
         let mut reminder =
             Arc::unwrap_or_clone(book(draft, &sale, customer, variant, draft.stamp()));
         reminder.sessions.extend(self.session.filter(|id| !reminder.sessions.contains(id)));

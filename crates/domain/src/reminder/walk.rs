@@ -62,7 +62,7 @@ impl ReminderList {
         if sale.is_over(now) || self.mail_until <= now {
             // The notice that the sale will never open still needs the reminders to find its recipients.
             let notice =
-                if !sale.opened { view.get::<Mailing>(Content::plan_id(sale.id)) } else { None };
+                if sale.opened { None } else { view.get::<Mailing>(Content::plan_id(sale.id)) };
             return if notice.is_none_or(|it| !it.is_sending()) {
                 Some(Task::Delete)
             } else {

@@ -7,7 +7,6 @@ use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::value::RowStamp;
-use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;

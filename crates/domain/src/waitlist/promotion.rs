@@ -23,7 +23,6 @@ use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::identity::Pass;
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
-use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
 use crate::order::row::{Order, Source, Status};

@@ -493,8 +493,7 @@ impl Drop for LocalCluster {
 fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
     let mut text = format!("cluster.name = \"{NAME}\"\ncluster.nodes = [\n");
     let mut nodes = Vec::new();
-    for (at, pair) in ports.as_chunks::<2>().0.iter().enumerate() {
-        let &[api, peer] = pair else { continue };
+    for (at, &[api, peer]) in ports.as_chunks().0.iter().enumerate() {
         let name = format!("n{}", at + 1);
         text.push_str(&entry(&name, [api, peer]));
         nodes.push(NodeProcess::new(root, name, api));

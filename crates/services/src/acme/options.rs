@@ -36,10 +36,10 @@ impl AcmeOptions {
         let Self { name, url, ca_file } = self;
         if name.is_empty() {
             let key = if ca_file.is_empty() { "tls.acme.url" } else { "tls.acme.ca_file" };
-            return if *self != Self::default() {
-                Some((key, "it has no effect without tls.acme.name"))
-            } else {
+            return if *self == Self::default() {
                 None
+            } else {
+                Some((key, "it has no effect without tls.acme.name"))
             };
         }
         let is_name = DnsName::try_from(name.as_str()).is_ok() && name.parse::<IpAddr>().is_err();

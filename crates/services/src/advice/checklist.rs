@@ -6,7 +6,6 @@
 use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
 use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::row::REVISIONS;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::payment::Provider;
@@ -45,10 +44,10 @@ pub struct Surroundings<'a> {
 /// Evaluates the shop's setup checklist (payments, mail, backups and so on), and returns all items,
 /// including finished ones.
 pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
-    let run = if !rows.level().has(Feature::ShopProfile) {
-        "Finalize the upgrade, then run"
-    } else {
+    let run = if rows.level().has(Feature::ShopProfile) {
         "Run"
+    } else {
+        "Finalize the upgrade, then run"
     };
     let shop = rows.shop();
     let items = [

@@ -9,7 +9,6 @@ use firstcome_domain::command::{
     AcmeReport, ApiKeyRevoke, CredentialsDrop, EffectsHold, NameChange, ProductSetStatus,
     RestoreDeclare, RestorePointSet, RestoreSource, SalePause, SessionClose, WebhookUpdate,
 };
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
 use firstcome_domain::restore::lost_time::is_rehearsal;
 use firstcome_domain::restore::{RestorePoint, RestorePurpose, Restored, StaleData};

@@ -182,7 +182,7 @@ impl Revocations {
     pub fn needs_version(&self, rows: &dyn RowSource) -> Option<u32> {
         let keyring = keyring(rows);
         if self.retired.is_empty() {
-            if !self.rotated.is_empty() { keyring.active().map(|it| it.number) } else { None }
+            if self.rotated.is_empty() { None } else { keyring.active().map(|it| it.number) }
         } else {
             self.active_in(&keyring)
         }
@@ -248,7 +248,7 @@ impl Revocations {
     /// ones are retired. The list is empty if none is to be retired, or a key is missing.
     fn activate(&self, rows: &dyn RowSource, keys: &Keys, add: MasterVersionAdd) -> Vec<Command> {
         let keyring = keyring(rows);
-        let number = if !self.retired.is_empty() { self.active_in(&keyring) } else { None };
+        let number = if self.retired.is_empty() { None } else { self.active_in(&keyring) };
         let Some((number, keys)) =
             number.and_then(|it| Some((it, wrap_again(keys, &keyring, it)?)))
         else {
@@ -289,10 +289,10 @@ impl Revocations {
             Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email: None })
         };
         let users: Vec<_> = found.into_iter().filter_map(rewrapped).collect();
-        let rekey = if !users.is_empty() {
-            Some(Command::by_node(Action::UsersRekey(UsersRekey { users })))
-        } else {
+        let rekey = if users.is_empty() {
             None
+        } else {
+            Some(Command::by_node(Action::UsersRekey(UsersRekey { users })))
         };
         (rekey.into_iter().collect(), next)
     }
@@ -304,10 +304,10 @@ impl Revocations {
         let retire = |number| Action::MasterVersionRetire(MasterVersionRetire { number });
         let new = self.rotated.iter().filter_map(|purpose| next_key(keys, &keyring, *purpose));
         let added = new.map(|key| Action::ClusterKeyAdd(ClusterKeyAdd { key, after_ms: 0 }));
-        let step = if !self.rotated.is_empty() {
-            Some(Action::ClusterKeysStep(ClusterKeysStep))
-        } else {
+        let step = if self.rotated.is_empty() {
             None
+        } else {
+            Some(Action::ClusterKeysStep(ClusterKeysStep))
         };
         let retired = self.missing_in(rows).retired.into_iter().map(retire);
         retired.chain(added).map(by_staff).chain(step.map(Command::by_node)).collect()

@@ -363,10 +363,10 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "Sending a full copy of the data to a member has started over three times",
         test: Test::Report(|report, _| {
             let names = report.stuck_snapshots.join(", ");
-            if !names.is_empty() {
-                Some(format!("its snapshot for {names} begins again and again"))
-            } else {
+            if names.is_empty() {
                 None
+            } else {
+                Some(format!("its snapshot for {names} begins again and again"))
             }
         }),
         remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk",

@@ -97,7 +97,7 @@ impl History {
             let mut silent = cluster.members.iter().filter(|it| !it.is_reachable());
             let may_be_raised = texts.iter().any(|text| entry.is_about(text))
                 || silent.any(|it| entry.text.node.as_ref() == Some(&it.name));
-            let earlier = if !may_be_raised { before.last_seen.get(&entry.number) } else { None };
+            let earlier = if may_be_raised { None } else { before.last_seen.get(&entry.number) };
             let last_seen = earlier.copied().unwrap_or(now);
             self.last_seen.insert(entry.number, last_seen);
             if now >= last_seen.plus(QUIET_MS) {

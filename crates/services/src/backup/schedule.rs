@@ -240,10 +240,10 @@ impl Schedule<'_> {
         }
         let own: Vec<_> = names.keys().copied().collect();
         let Some(newest) = saved.or_else(|| self.newest(&own)) else { return Ok(()) };
-        let expired_before = if !options.retention.is_zero() {
-            Some(node.log_time().plus(-millis(options.retention)))
-        } else {
+        let expired_before = if options.retention.is_zero() {
             None
+        } else {
+            Some(node.log_time().plus(-millis(options.retention)))
         };
         for id in retention::surplus(own, newest, Policy { keep: options.keep, expired_before }) {
             store.remove(names[&id]).await?;

@@ -65,7 +65,7 @@ impl RelayLogin {
             (user, password) => Some((user.to_owned(), password.to_owned())),
         };
         let authorities = CertificateDer::pem_slice_iter(self.ca.as_bytes()).flatten().collect();
-        let authorities = if !self.ca.is_empty() { Some(authorities) } else { None };
+        let authorities = if self.ca.is_empty() { None } else { Some(authorities) };
         let domain = options.from.mailbox.email.domain();
         let server = SmtpTransport::with(&options.smtp, domain, login, authorities);
         let server =

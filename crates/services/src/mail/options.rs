@@ -109,12 +109,10 @@ impl MailOptions {
             None
         } else if self.notices_per_day > 0 {
             Some(self.notices_per_day)
+        } else if ["smtp.gmail.com", "smtp.googlemail.com"].contains(&host.as_str()) {
+            Some(GMAIL_QUOTA)
         } else {
-            if ["smtp.gmail.com", "smtp.googlemail.com"].contains(&host.as_str()) {
-                Some(GMAIL_QUOTA)
-            } else {
-                None
-            }
+            None
         }
     }
 

@@ -14,7 +14,6 @@ use firstcome_domain::command::{
     PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
 };
 use firstcome_domain::id::PaymentId;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, RefundState};
 use firstcome_domain::outcome::Refusal;
 use firstcome_domain::payment::{Call, CallKind, Provider, refunds};
@@ -316,16 +315,7 @@ impl Reconciler {
             difference = None;
         }
         let is_missing = difference == Some(Difference::CaptureMissingHere);
-        let record = if !self.node.read(View::level)?.has(Feature::ProviderReports) {
-            let provider_ref = name.to_owned();
-            let amount = charge.kept();
-            let settlement = Settlement::Captured { provider, provider_ref, amount };
-            if is_missing {
-                Some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
-            } else {
-                None
-            }
-        } else {
+        let record = if self.node.read(View::level)?.has(Feature::ProviderReports) {
             let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
             let report = if cases.is_empty() || !self.node.level().has(Feature::WalletTerms) {
                 ProviderReport::Charges(vec![charge])
@@ -334,6 +324,15 @@ impl Reconciler {
             };
             let report = PaymentReport { order: order.id, provider, report };
             if is_missing || is_known { Some(Action::PaymentReport(report)) } else { None }
+        } else {
+            let provider_ref = name.to_owned();
+            let amount = charge.kept();
+            let settlement = Settlement::Captured { provider, provider_ref, amount };
+            if is_missing {
+                Some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
+            } else {
+                None
+            }
         };
         Ok(Comparison { difference, there, record })
     }

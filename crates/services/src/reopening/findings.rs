@@ -233,15 +233,15 @@ impl Findings {
             }
             let lists: Vec<_> = sale.sales_with_stock().map(|id| rows.get::<Draw>(id)).collect();
             let is_drawn = lists.iter().flatten().any(|it| it.randomness.is_some());
-            if !is_drawn {
+            if is_drawn {
+                None
+            } else {
                 Some(DoubtfulDraw {
                     sale: Arc::clone(sale),
                     entries: lists.iter().flatten().map(|it| it.entries).sum(),
                     // A list closes at the opening, and the data has everything until the restored time.
                     is_list_final: sale.opens_at <= self.restored_to,
                 })
-            } else {
-                None
             }
         };
         self.draws = self.sales.iter().filter_map(doubtful).collect();

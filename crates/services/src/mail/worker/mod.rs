@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use firstcome_domain::command::{Attempt, EffectReport};
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Priority, Work};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, EffectId, Feature, Outcome, View as _};
 use firstcome_raft::{Mode, Node};
 use firstcome_secrets::keyring::KeyLoader;

@@ -131,7 +131,7 @@ impl Limiter {
     /// Returns a permit for a call of this kind, or `None` if the limiter has no capacity for it
     /// now.
     pub(super) fn try_permit(&self, kind: CallKind) -> Option<Permit<'_>> {
-        if self.room(kind) <= 0 {
+        if self.room(kind) == 0 {
             return None;
         }
         Some(self.permit(kind))

@@ -14,7 +14,6 @@ use firstcome_domain::command::{
     Attempt, EffectReport, PaymentLook, PaymentReport, PaymentSettle, ProviderReport, Settlement,
 };
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::calls::LAST_START_MS;
 use firstcome_domain::payment::facts::{Charge, RefundStatus};

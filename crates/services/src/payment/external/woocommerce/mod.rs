@@ -77,7 +77,7 @@ impl WooCommerce {
         let state = found.state(link.phase.is_flagged());
         let total = found.total_in(order.currency);
         let reference = found.id.to_string();
-        let attempt = if !link.phase.is_flagged() { found.attempt() } else { None };
+        let attempt = if link.phase.is_flagged() { None } else { found.attempt() };
         let number = found.number.or_else(|| Some(reference.clone()));
         Ok(Answer {
             seen: ExternalOrderState { state, reference, number, total, shop: None },
