@@ -260,15 +260,19 @@ async fn admit<'a>(
     request_state::count_load(app);
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let visit = parts.extensions.get::<Priority>().copied();
+    // The limit by address comes first, so that a flood costs no verification of tokens.
     known.limits.check_client(app, route, (peer, &parts.headers), visit)?;
     if uri_is_too_long(&parts.uri) {
         return Err(Problem::new(Code::UriTooLong));
     }
+    // Tokens are verified with the cluster's keys, which another node may have rotated.
     let has_keyring = route.permission == Permission::Open || app.keyring.follow()?;
     let caller = authenticate(app, route, peer, &parts.headers).await;
     known.caller = caller.as_ref().ok().copied().flatten();
     known.limits.check_caller(app, route, known.caller)?;
+    // A bad token is reported only now, so that its request has been counted against the limits.
     let caller = caller?;
+    // The API calls of a page have the priority of that page, and are not shed a second time.
     let priority = match visit {
         Some(priority) => priority,
         None => shed(app, route, caller, &parts).await?,
@@ -292,6 +296,7 @@ async fn admit<'a>(
         return Err(Problem::field(pointer, "invalid", "must be refuse"));
     }
     wait_min_revision(app, route, holder, &parts.headers).await?;
+    // A new cluster has no keys yet. The first write creates them.
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }

@@ -134,6 +134,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     if !(closes && draft.has(Feature::ClosedAfterRestore)) {
         sweep::sweep(&mut draft, is_tick);
     }
+    // The session is checked in the log, because it may have ended since the node accepted its token.
     let actor = match session::resolve(&mut draft, *actor) {
         Ok(actor) => actor,
         Err(refusal) => {
@@ -142,6 +143,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         }
     };
     let touches = action.touches();
+    // The sweep is bounded, so the rows that this command touches may still have overdue timers.
     let is_current = sweep::catch_up(&mut draft, actor, &touches);
     // The waitlist is served before the sender of this command.
     promotion::run(&mut draft);
@@ -154,6 +156,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     if !permission::allows(actor, action.needs()) {
         return refuse(draft, Refusal::PermissionDenied);
     }
+    // A retry gets the outcome of its first attempt, and the rule does not run again.
     let key = receipt_key(command);
     if let Some(key) = key
         && let Some((receipt, decided)) = find_receipt(view, key.scope)
@@ -188,6 +191,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         // The catch-up done so far is kept, so a retry makes progress.
         return refuse(draft, Refusal::Backlog);
     }
+    // Timers and waitlists have written rows by now. A rule that refuses must add none to them.
     let background = draft.changes();
     let decided = precondition::require(&mut draft, actor, command.if_version, &touches)
         .and_then(|()| elsewhere::refuse(&mut draft, actor, action, &touches))
@@ -213,6 +217,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
             (Outcome::Refused(refusal), is_lasting)
         }
     };
+    // A temporary refusal is not stored, so that a retry can succeed.
     let receipt = if is_lasting && !seeded::forgets_receipt() { key } else { None };
     let receipt = receipt.map(|key| (key, stamp.now.plus(draft.settings().receipt_retention_ms)));
     let is_by_staff = matches!(outcome, Outcome::Done(_))

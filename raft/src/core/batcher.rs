@@ -75,6 +75,8 @@ pub(crate) async fn run(
     let turns = Arc::new(Semaphore::new(UNDECIDED_MAX));
     let mut batch = Vec::new();
     while let Some(first) = queue.recv().await {
+        // Proposals pile up while earlier batches are undecided, so a busy leader makes larger batches.
+        // The wait is bounded, and the batch then goes ahead without a turn.
         let mut turn =
             tokio::time::timeout(WAIT_MAX, Arc::clone(&turns).acquire_owned()).await.ok();
         // A single node has little cost per batch, and would only leave a core idle.
@@ -84,12 +86,15 @@ pub(crate) async fn run(
         if let Some(idle) = &idle
             && has_peers()
         {
+            // While every request thread is busy, more proposals are about to arrive. Wait briefly for
+            // them.
             tokio::select! {
                 biased;
                 () = idle.any() => {}
                 () = fill(&mut queue, &mut batch) => {}
             }
         }
+        // Also take whatever else is already queued.
         batch.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(QUEUE_MAX - batch.len()));
         for (proposal, answer) in batch.drain(..) {
             // The first proposal of a batch holds the turn until it is decided or dropped.

@@ -226,7 +226,7 @@ impl Leadership {
         self.voters.store(voters, Ordering::Relaxed);
     }
 
-    /// The leader, if it was heard of lately.
+    /// Returns the leader, if this node has recently heard from it.
     ///
     /// openraft keeps naming the last leader until a new one is elected, even on a node that is
     /// cut off. After two election timeouts of silence nobody leads as far as this node can tell.

@@ -27,6 +27,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut housekept = Instant::now();
     let mut ahead_ms = 0;
     loop {
+        // Stay awake if a timer will soon be due, or if the test clock has moved.
         let has_work = |rows: &ReadView| {
             let idle_ms = i64::try_from(IDLE_PAUSE.as_millis()).unwrap_or(i64::MAX);
             let soon = Millis::new(core.clock.now().get().saturating_add(idle_ms));
@@ -47,6 +48,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let cleans_up = housekept.elapsed() >= HOUSEKEEPING_PERIOD;
         let Ok(command) = core.read(|rows| {
             let application = &core.application;
+            // Due timers come before housekeeping, because buyers wait for them.
             let due = application.due(rows, now);
             if due.is_none() && cleans_up { application.housekeeping(rows, now) } else { due }
         }) else {
@@ -65,6 +67,7 @@ async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
     loop {
         match propose::propose_with_retries(core, command).await {
             Ok(decided) => {
+                // One log entry does a bounded amount of work, so the command may have to be repeated.
                 let unfinished = |outcome| core.application.is_unfinished(&outcome);
                 if !decided.outcome().is_ok_and(unfinished) {
                     return;

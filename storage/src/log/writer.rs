@@ -72,12 +72,16 @@ impl Writer {
             Ok(()) => {
                 let mut queue = shared.queue.lock();
                 queue.mark_durable(seq);
+                // Readers of the log see a vote only once it is durable. The last one in the batch
+                // counts.
                 if let Some(vote) = done.iter_mut().rev().find_map(|(_, vote)| vote.take()) {
                     queue.marks.vote = Some(vote);
                 }
                 None
             }
             Err(error) => {
+                // After a failed write or sync, the contents of the file are unknown, so nothing is
+                // retried.
                 let answer = error.to_io();
                 shared.fail(error);
                 Some(answer)
@@ -85,6 +89,7 @@ impl Writer {
         };
         shared.settled.notify_all();
         reach(Point::FlushCallback);
+        // Only now does Raft learn that the entries are stored. It acknowledges them on that basis.
         for (done, _) in done {
             done(error.as_ref().map_or(Ok(()), |error| Err(crate::error::same_io_error(error))));
         }
@@ -98,6 +103,7 @@ impl Writer {
     fn drain(shared: &Shared) -> Batch {
         let mut queue = shared.queue.lock();
         let mut bytes = 0;
+        // The limit applies to the bytes before an operation, so even an oversized one is written.
         let fits = |op: &&Op| {
             let before = bytes;
             bytes += op.bytes();
@@ -107,6 +113,7 @@ impl Writer {
         let ops: Vec<Op> = queue.ops.drain(..count).collect();
         let left = u64::try_from(queue.ops.len()).unwrap_or(u64::MAX);
         let seq = queue.queued.saturating_sub(left);
+        // The commit index is saved together with the batch, and needs no sync of its own.
         let committed = if queue.committed_unsaved {
             queue.committed_unsaved = false;
             queue.marks.committed.clone()
@@ -126,6 +133,7 @@ impl Writer {
     ) -> Result<(), Error> {
         let syncs = syncs(&batch.ops);
         let frame = &mut self.frame;
+        // The writer keeps its old marks until the frame is on disk.
         let mut marks = self.marks.clone();
         frame.clear();
         if let Some(mark) = batch.committed {
@@ -135,6 +143,7 @@ impl Writer {
         let mut changes = Vec::new();
         let mut run: Vec<Entry> = Vec::new();
         for op in batch.ops {
+            // Consecutive appends share one record. Any other operation ends it, to keep their order.
             if !matches!(op, Op::Append(..)) {
                 append(frame, &mut run, &mut changes);
             }
@@ -192,6 +201,7 @@ impl Writer {
             shared.counters.syncs.observe(began.elapsed());
         }
         self.marks = marks;
+        // The index points only at frames that have been written.
         self.change(shared, at, changes);
         Ok(())
     }

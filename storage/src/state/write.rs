@@ -163,6 +163,7 @@ impl Applier {
             let new_hash = bytes
                 .as_ref()
                 .map(|bytes| row_hash(&mut self.scratch, table, key.as_slice(), bytes));
+            // The state hash is the sum of all row hashes, so a change swaps one term for another.
             let hash = self.meta.hash.wrapping_sub(old_hash.unwrap_or(0));
             self.meta.hash = hash.wrapping_add(new_hash.unwrap_or(0));
             let count = self.meta.counts.entry(table.0).or_default();

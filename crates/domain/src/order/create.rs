@@ -165,10 +165,12 @@ pub(super) fn prepare(
     });
     let id = command.id;
     let mut lines: Vec<_> = lines.collect();
+    // A destination with its own tax rate overrides that of each shipped line.
     let rate = address.as_ref().and_then(|address| address.tax(draft));
     for line in &mut lines {
         line.follow_shipping_tax(rate);
     }
+    // Only an order with a parcel can be taxed in the country of its address.
     let parcel =
         if lines.iter().any(|line| !line.extra.no_shipping) { address.as_ref() } else { None };
     let tax_country = tax_country(draft, parcel);
@@ -311,6 +313,7 @@ fn check(
     let mut terms = price_with_shipping(draft, command, wanted, address)?;
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
     let buyer = Buyer { id: customer, claim: command.pass.claim };
+    // A turn in a waitlist is not lost because its buyer has other unpaid orders.
     let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
     let pending_max = if is_exempt { None } else { Some(settings.max_pending_orders) };
     check_customer(draft, buyer, pending_max, &sales)?;
@@ -346,6 +349,7 @@ fn check(
         }
         if available < u64::from(line.quantity) {
             let sale = line.sale.as_ref();
+            // The refusal must not reveal stock that the sale hides.
             let exact = sale.is_none_or(|sale| sale.disclosure == Disclosure::Exact);
             return Err(Refusal::SoldOut {
                 pool: line.pool,

@@ -156,6 +156,8 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
                 return Err(Refusal::OrderNotPayable { status });
             }
             require_address(&order)?;
+            // Money that staff record is a transfer of whatever is still missing, so that it adds up
+            // with earlier part payments.
             if status == Status::PaymentPending && draft.has(Feature::Balances) {
                 require_price(draft, &order)?;
                 let transfer =
@@ -175,12 +177,14 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
         }
         Settlement::Unknown { attempt } => {
             let payment = &mut order.payment;
+            // A late report about an earlier attempt must not affect the current one.
             if payment.status == PaymentStatus::Confirming && payment.attempt == *attempt {
                 payment.is_unknown = true;
             }
         }
         Settlement::Created { reference, client_secret } => {
             let method = order.payment.method.as_mut().filter(|method| method.two_phase);
+            // The first reference is kept, because the buyer may already be paying with it.
             if let Some(method) = method.filter(|method| method.reference.is_none()) {
                 method.reference = Some(reference.clone());
                 method.client_secret.clone_from(client_secret);
