@@ -133,7 +133,7 @@ async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
     }
     if !lacking.is_empty() {
         let advice = "members fetch what they lack from each other: verify again in a minute, then \
-                      see `firstcome manual operate/backup#archive-old-orders`";
+                      see `firstcome manual operate/backup#if-a-file-is-missing`";
         return Err(ExitError::new(
             Exit::Corrupt,
             format!("the archive is incomplete\n  {advice}"),

@@ -23,7 +23,7 @@ Examples:
   firstcome mail resend eff_...
   firstcome mail test --to ann@example.com
 
-`firstcome manual sell/mail` explains the codes of failed attempts.")]
+`firstcome manual reference/mail-rules` explains the codes of failed attempts.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,

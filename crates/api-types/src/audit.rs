@@ -132,6 +132,6 @@ pub struct AuditEntryBody {
     pub reason_sealed: Option<String>,
     /// SHA-256 of the entry before, in hex.
     pub previous: String,
-    /// SHA-256 over `previous` and this entry, in hex; `/manual/operate/accounts` says how.
+    /// SHA-256 over `previous` and this entry, in hex; `/manual/reference/account-rules` says how.
     pub hash: String,
 }

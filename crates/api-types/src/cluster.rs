@@ -129,7 +129,7 @@ pub struct NodeHashBody {
 /// Something that needs an operator.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Alarm {
-    /// Stable; `/manual/operate/monitoring` lists all.
+    /// Stable; `/manual/reference/alarms` lists all.
     #[schema(example = "disk_low")]
     pub name: Cow<'static, str>,
     /// The member that it is about; `null` for the whole cluster.

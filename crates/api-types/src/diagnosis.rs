@@ -135,7 +135,7 @@ pub struct MailTestBody {
     pub transport: String,
     /// Whether the transport took the mail. A relay may still fail to deliver it.
     pub accepted: bool,
-    /// Why not: a code of `/manual/sell/mail`.
+    /// Why not: a code of `/manual/reference/mail-rules#failures`.
     #[schema(example = "smtp_login")]
     pub code: Option<Cow<'static, str>>,
     /// The relay's own words, or the error of the connection to it.

@@ -11,7 +11,7 @@ use crate::operation::RequestBody;
 pub struct ImageFile(pub Bytes);
 
 /// A CSV file or an `.xlsx` workbook with the columns `name`, `price`, `stock` and others that
-/// `/manual/sell/csv` lists, or a product export of this shop, Shopify or `WooCommerce`. At most 10 MiB and
+/// `/manual/reference/columns` lists, or a product export of this shop, Shopify or `WooCommerce`. At most 10 MiB and
 /// 50000 lines.
 #[derive(ToSchema)]
 #[schema(value_type = String, example = "name,price,stock\nLamp,12.50EUR,100\n")]

@@ -105,7 +105,7 @@ pub struct ImportedLine {
 /// A remark on some lines.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ImportNote {
-    /// See `/manual/sell/csv`.
+    /// See `/manual/reference/imports#notes`.
     #[schema(example = "stock_ignored")]
     pub code: Cow<'static, str>,
     /// The remark, for people.

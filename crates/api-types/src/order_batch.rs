@@ -79,7 +79,7 @@ pub struct BatchResult {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["being_packed"]))]
     pub warnings: Vec<String>,
-    /// Why it was left out: see `/manual/sell/orders`. It is `null` if the action was done.
+    /// Why it was left out: see `/manual/reference/order-rules#batches`. It is `null` if the action was done.
     #[schema(example = "changed")]
     pub left_out: Option<String>,
     /// In a dry run: what the action would add to the public outcome of a draw.

@@ -51,7 +51,7 @@ pub struct StatementLineBody {
     #[schema(example = "Order K0F3QZ")]
     pub text: String,
     pub outcome: StatementOutcome,
-    /// Why it is `undecided`: see `/manual/sell/payments#bank-transfers`.
+    /// Why it is `undecided`: see `/manual/reference/imports#bank-statements`.
     #[schema(example = "amount_differs")]
     pub reason: Option<String>,
     /// The order that it names, or was assigned to.

@@ -27,7 +27,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut housekept = Instant::now();
     let mut ahead_ms = 0;
     loop {
-        // Stay awake if a timer will soon be due, or if the test clock has moved.
+        // Keep polling if a timer will soon be due, or if the test clock has moved.
         let has_work = |rows: &ReadView| {
             let idle_ms = i64::try_from(IDLE_PAUSE.as_millis()).unwrap_or(i64::MAX);
             let soon = Millis::new(core.clock.now().get().saturating_add(idle_ms));

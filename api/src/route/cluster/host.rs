@@ -65,7 +65,7 @@ async fn invite(call: Call) -> Result<ApiResponse, Problem> {
         key.ok_or_else(|| Problem::field("/public_key", "invalid", "must be 64 hex digits"))?;
     if !call.app.options.admits_hosts {
         let why = "a token needs a node with a peer port and without certificate files: add the \
-                   member with `firstcome cluster join` (/manual/operate/setup#members)";
+                   member with `firstcome cluster join` (/manual/operate/setup#add-a-node-by-hand)";
         return Err(rejected(why.to_owned()));
     }
     let reply = call.propose(Action::InvitationCreate(InvitationCreate { key })).await?;

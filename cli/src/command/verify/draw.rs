@@ -20,7 +20,7 @@ const BEACON_KEY_BYTES: usize = 96;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
-It needs no account, key or settings. `firstcome manual sell/waitlists#check-a-draw` says what a draw proves.
+It needs no account, key or settings. `firstcome manual reference/draws` says what a draw proves.
 
 Examples:
   firstcome verify draw https://shop.example/sales/sal_... --receipt entry.json

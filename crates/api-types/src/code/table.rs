@@ -101,7 +101,7 @@ codes! {
 
     /// The token was not signed by this cluster or one of its configured issuers, was changed, is
     /// not valid yet, or is not an access token. Where issuers are configured, `detail` says which
-    /// rule of [the token format](/manual/integrate/tokens) it breaks.
+    /// rule of [the token format](/manual/reference/issuers#token-requirements) it breaks.
     ///
     /// Get a new token.
     TokenInvalid "token_invalid" 401 final;

@@ -267,7 +267,7 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A provider refuses the account, or sends what cannot be verified or read",
         test: Test::Rows(payment::alarms::provider),
         remedy: "Correct the setting that the cause names, at the provider or in the other shop",
-        page: "/manual/sell/payments",
+        page: "/manual/sell/payments#when-a-provider-fails",
         mail_after: AT_ONCE,
     },
     Check {
@@ -291,7 +291,7 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A refund failed, a payment is disputed, money was refunded at the provider, or your other shop disagrees about an order. The order is not shipped until staff decide",
         test: Test::Rows(payment::alarms::review),
         remedy: "Decide about each of `firstcome payment list --attention review`",
-        page: "/manual/sell/payments",
+        page: "/manual/sell/payments#reviews",
         mail_after: AT_ONCE,
     },
     Check {
@@ -299,7 +299,7 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "The provider holds a refund until you top up your balance there",
         test: Test::Rows(payment::alarms::refund_held),
         remedy: "Top up the balance at the provider; the refunds then leave",
-        page: "/manual/sell/payments",
+        page: "/manual/sell/payments#money-that-is-owed",
         mail_after: AT_ONCE,
     },
     Check {
@@ -307,7 +307,7 @@ pub(super) const CHECKS: &[Check] = &[
         cause: "A payment link of your other shop has waited five minutes for the first attempt to close it, so its units stay reserved",
         test: Test::Rows(payment::backlog_alarm),
         remedy: "Make the other shop respond faster, or raise payments.external.concurrency; their orders keep their units meanwhile",
-        page: "/manual/sell/other-shop",
+        page: "/manual/sell/other-shop#during-the-drop",
         mail_after: CATCH_UP_TIME,
     },
     Check {
