@@ -99,7 +99,7 @@ long-properties:
 
 # Has payment providers fail in 10 000 different ways.
 long-payments:
-    PROPTEST_CASES=10000 cargo test -p firstcome-api --test api any_fault_script_settles
+    PROPTEST_CASES=10000 cargo test -p firstcome-api --test api money_and_stock_stay_consistent_under_random_provider_faults
 
 # Mutation tests of the domain rules: every mutant must fail a test. Needs cargo-mutants.
 long-mutants:

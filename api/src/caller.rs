@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn roles_survive_their_words() {
+    fn every_role_parses_back_from_its_string_form() {
         for role in ROLES {
             assert_eq!(Role::parse(role.as_str()), Some(role));
         }

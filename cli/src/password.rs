@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_gives_its_one_line_and_what_the_first_release_made_of_it() {
+    fn a_password_file_yields_its_line_and_the_verbatim_form_that_the_first_release_used() {
         for (file, password, verbatim) in [
             (&b" a b \r\n"[..], " a b ", None),
             (b"ab\r", "ab", Some("ab\r")),

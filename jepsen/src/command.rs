@@ -509,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn what_pages_and_recipes_type_is_understood() {
+    fn jepsen_commands_in_the_docs_and_the_justfile_parse() {
         let places = [
             ("jepsen/README.md", include_str!("../README.md"), 9),
             ("docs/internals/testing.md", include_str!("../../docs/internals/testing.md"), 2),

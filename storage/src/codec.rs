@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_survive_their_bytes() {
+    fn values_round_trip_through_their_encoding() {
         let value = (7u64, String::from("seven"), Some(u128::MAX), [1u8; 32]);
         let bytes = encode(&value);
         assert_eq!(bytes[0], 1);
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn version_0_is_damage_and_an_unknown_version_is_a_later_release() {
+    fn version_0_is_reported_as_malformed_and_an_unknown_version_as_newer() {
         let row = encode_at(&Settings::default(), Level::FIRST);
         let tick = Command::by_node(Action::Tick(Tick));
         let command = encode_command(&tick, Level::FIRST).to_vec();

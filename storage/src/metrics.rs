@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_duration_is_in_its_bucket_and_all_above() {
+    fn the_buckets_of_a_duration_histogram_are_cumulative() {
         let mut registry = Registry::default();
         let durations = DurationHistogram::default();
         registry.register("took_seconds", "Test", durations.clone());

@@ -31,14 +31,14 @@ fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
 }
 
 #[test]
-fn waiting_rooms_witness_a_beacon_draw_and_its_page_names_interventions() {
+fn waiting_rooms_witness_a_beacon_draw_and_the_check_page_lists_interventions() {
     let _alone = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
     let beacon = Beacon::new();
     run_with("outcome", &beacon.arguments(&[beacon.relay(Relay::Honest)]));
 }
 
 #[test]
-fn a_new_buyer_pays_in_few_steps_in_a_shop_with_real_material() {
+fn a_new_buyer_pays_in_few_steps_in_a_shop_with_realistic_images_and_long_names() {
     run("storefront");
 }
 
@@ -48,7 +48,7 @@ fn buying_works_after_back_and_without_storage_and_blocked_cookies_are_explained
 }
 
 #[test]
-fn open_pages_follow_a_change_of_plans() {
+fn buyers_pages_show_the_changes_that_staff_make_to_a_sale() {
     run("plans");
 }
 
@@ -63,7 +63,7 @@ fn staff_record_transfers_resolve_conflicts_and_print_slips() {
 }
 
 #[test]
-fn five_hundred_orders_are_paid_and_shipped_in_ten_actions_and_a_hoarder_goes_in_five() {
+fn staff_settle_and_ship_500_orders_in_ten_actions_and_remove_a_hoarder_in_five() {
     run("days-work");
 }
 
@@ -78,7 +78,7 @@ fn a_buyer_on_a_phone_pays_in_the_other_shop() {
 }
 
 #[test]
-fn a_buyer_in_a_wallet_returns_in_time_late_in_another_browser_or_never() {
+fn a_buyer_returns_from_a_payment_redirect_in_time_late_in_another_browser_or_never() {
     run("wallet");
 }
 
@@ -93,7 +93,7 @@ fn a_drop_in_three_colours_is_created_with_one_form_and_bought() {
 }
 
 #[test]
-fn three_weeks_of_one_brand_keep_what_the_earlier_orders_were_promised() {
+fn pages_and_mails_of_earlier_orders_stay_correct_through_three_weeks_of_changes() {
     run("three-weeks");
 }
 

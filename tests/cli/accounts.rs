@@ -89,7 +89,7 @@ pub(crate) fn me(cluster: &Cluster, at: usize, token: &str) -> Response {
 }
 
 #[test]
-fn refresh_eight_tabs_three_nodes() {
+fn eight_concurrent_refreshes_across_three_nodes_get_the_same_new_token() {
     let cluster = Cluster::start(&[]);
     let tokens = logged_in(&cluster, "tabs@example.com");
     let body = json!({ "refresh_token": tokens["refresh_token"] });
@@ -137,7 +137,7 @@ fn every_node_refuses_a_closed_session() {
 }
 
 #[test]
-fn refresh_reuse_closing_survives_error() {
+fn reusing_an_old_refresh_token_revokes_the_session_on_every_node() {
     let cluster = Cluster::start(&[]);
     let first = logged_in(&cluster, "copied@example.com");
     let refresh = |at: usize, tokens: &Value| {
@@ -155,7 +155,7 @@ fn refresh_reuse_closing_survives_error() {
 }
 
 #[test]
-fn verification_race_five_tries_across_nodes() {
+fn concurrent_wrong_guesses_across_nodes_use_up_the_tries_of_an_e_mail_code() {
     let cluster = Cluster::start(&[]);
     let email = "guess@example.com";
     let right = ask_for_code(&cluster, email);

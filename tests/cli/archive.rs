@@ -154,7 +154,7 @@ fn the_purge_waits_for_a_broken_archive() {
 }
 
 #[test]
-fn beyond_the_backlog_the_purge_goes_on_and_a_restore_names_the_gap() {
+fn the_log_is_purged_past_the_archive_backlog_limit_and_a_restore_reports_the_gap() {
     let shop =
         Shop::start(&["--set=backup.archive_backlog=1KiB", "--set=snapshot.retain_entries=3"]);
     shop.set_broken(true);

@@ -49,7 +49,7 @@ fn only_seconds_with_load_are_reported() {
 }
 
 #[test]
-fn buyers_who_are_used_up_before_they_are_measured_give_no_figure() {
+fn bench_exits_with_advice_if_buyers_run_out_in_the_warmup_or_readers_have_no_path() {
     for (flags, advice) in
         [("--warmup 60", "raise --real-buyers"), ("--readers 1", "one --read-path")]
     {
@@ -96,7 +96,7 @@ fn an_opening_that_cannot_work_is_refused_before_any_node_starts() {
 }
 
 #[test]
-fn an_opening_with_a_wrong_setting_is_no_bug() {
+fn an_opening_with_an_unknown_setting_exits_with_78() {
     let output = opening("--nodes 1 --set foo.bar=1");
     assert_eq!(code(&output), 78, "{}", stderr(&output));
 }

@@ -97,7 +97,7 @@ fn a_removed_node_stays_out_until_its_volume_is_deleted() {
 }
 
 #[test]
-fn a_learner_that_an_operator_made_stays_one_and_one_on_its_way_becomes_a_voter() {
+fn a_repaired_learner_stays_a_learner_unless_only_two_voters_are_left() {
     let (mut cluster, _) = shop();
     let (_fourth, api) = cluster.start_unlisted("n4", &["--set=autopilot.promote_after=0s"]);
     until("n4 is ready", || Request::get("/readyz").send(&api).ok().filter(|it| it.status == 200));
@@ -143,7 +143,7 @@ fn a_node_with_the_name_of_a_member_at_another_address_waits() {
 }
 
 #[test]
-fn a_container_stops_only_when_the_one_that_repairs_itself_has_its_vote() {
+fn a_container_delays_its_shutdown_until_a_repairing_node_is_a_voter_again() {
     let (mut cluster, sale) = shop();
     cluster.lose_volume(0);
     cluster.signal("TERM", &[2]);

@@ -106,7 +106,7 @@ fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
 }
 
 #[test]
-fn the_order_replaces_an_older_order_but_no_evidence() {
+fn the_order_flag_overwrites_its_earlier_output_but_never_an_evidence_file() {
     let example = Example::new();
     for file in ["receipt.json", "frozen.json", "draw.json", "leaves.txt"] {
         assert!(example.exits(64, &format!(". --order {file}")).contains("evidence"));
@@ -180,7 +180,7 @@ fn a_shop_that_cheats_and_signs_again_is_caught_by_a_receipt_or_a_witness() {
 }
 
 #[test]
-fn each_change_fails_its_own_check() {
+fn each_tampered_field_fails_exactly_the_checks_that_cover_it() {
     let hash = "ab".repeat(32);
     let forgeries = serde_json::from_str::<Value>(FORGERIES).unwrap();
     let old = &forgeries["thrown_again"];
@@ -218,7 +218,7 @@ fn each_change_fails_its_own_check() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_is_named_and_accuses_nobody() {
+fn an_unreadable_file_is_reported_as_an_input_error_not_as_a_failed_verification() {
     let long = "a".repeat(2 << 20);
     for name in ["draw.json", "leaves.txt", "receipt.json"] {
         let cut = &example_file(name).as_bytes()[..100];

@@ -69,7 +69,7 @@ impl<'s> Drop<'s> {
 }
 
 #[test]
-fn blocking_the_leaders_and_canceling_winners_are_named() {
+fn blocking_top_placed_entrants_and_canceling_winners_are_reported_as_interventions() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, false);
     assert!(drop.shows(0, "no intervention").contains("1 unit: 1 went to the first 1 place."));
@@ -109,7 +109,7 @@ fn blocking_the_leaders_and_canceling_winners_are_named() {
 }
 
 #[test]
-fn units_that_are_taken_out_a_second_draw_and_a_higher_price_are_named() {
+fn removed_units_a_second_draw_and_a_price_increase_are_reported_in_the_outcome() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, true);
     drop.staff("sale allot SALE --delta -1 --reason friend", Some("went past people"));

@@ -290,7 +290,7 @@ fn only_positions_from_the_lost_history_are_refused_after_a_restore() {
 }
 
 #[test]
-fn a_reader_is_told_when_one_backup_is_restored_twice() {
+fn an_event_position_lost_by_restoring_the_same_backup_again_gets_410() {
     let mut world = World::start();
     for _ in 0..2 {
         world.shop.ends(0, "backup save shop.backup");

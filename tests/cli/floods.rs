@@ -48,7 +48,7 @@ fn pour(address: &str) -> usize {
 }
 
 #[test]
-fn slow_header_and_big_body_cut() {
+fn slow_headers_slow_bodies_and_oversized_bodies_are_cut_off() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = development_node(here.path());
     let address = address.as_str();
@@ -73,7 +73,7 @@ fn slow_header_and_big_body_cut() {
 
 /// Raft has threads and connections of its own, so clients cannot delay its heartbeats.
 #[test]
-fn flood_keeps_heartbeats() {
+fn a_request_flood_does_not_cause_a_leader_change() {
     assert_keeps_its_leader(flood_the_leader);
 }
 

@@ -139,7 +139,7 @@ fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
 }
 
 #[test]
-fn three_nodes_start_with_one_command_from_anywhere_and_each_takes_the_link() {
+fn three_nodes_start_with_one_command_from_any_directory_and_accept_the_setup_link() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (port, ports) = ports();

@@ -111,7 +111,7 @@ fn replace(cluster: &Cluster, name: &str, session: &Value) {
 }
 
 #[test]
-fn key_rotation_overlap_no_401() {
+fn rotating_the_master_key_under_load_causes_no_401() {
     let mut cluster = Cluster::start(&[]);
     let sale = cluster.sale(100_000, "2026-01-01T00:00:00Z");
     let directory = cluster.directory().to_owned();

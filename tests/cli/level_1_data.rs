@@ -345,7 +345,7 @@ fn a_restore_at_level_1_withdraws_every_product() {
 }
 
 #[test]
-fn what_is_new_waits_until_the_upgrade_is_finalized() {
+fn newer_features_are_unavailable_until_the_upgrade_is_finalized() {
     let mut shop = Shop::unpack(1);
     let _node = shop.start();
     let sale = text(&shop.facts["sale"]);

@@ -103,7 +103,7 @@ fn the_old_directory_stays_at_level_2_until_it_is_finalized_and_its_shop_goes_on
 }
 
 #[test]
-fn what_is_new_waits_until_the_upgrade_is_finalized() {
+fn newer_features_are_unavailable_until_the_upgrade_is_finalized() {
     let mut shop = Shop::unpack(2);
     let _node = shop.start();
     let [drop, members, shirts, medium, large] =

@@ -24,7 +24,7 @@ fn metrics_count_events_problems_and_stock() {
 }
 
 #[test]
-fn the_port_that_customers_do_not_reach_shows_the_stock_of_sales() {
+fn the_stock_metrics_of_sales_are_shown_on_the_ops_port_but_not_the_public_one() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let inside = format!("127.0.0.1:{}", free_ports(1)[0]);

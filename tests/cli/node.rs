@@ -131,7 +131,7 @@ fn a_place_in_line_is_taken_shown_and_given_up() {
 /// Lets time pass, because its length is what this tests: a node that is down for longer than
 /// `outage_grace_min_seconds` gives unpaid orders that time back.
 #[test]
-fn an_outage_gives_unpaid_orders_their_time_back() {
+fn an_outage_extends_the_payment_deadline_of_unpaid_orders() {
     let here = tempfile::tempdir().expect("a directory");
     let (node, address) = development_node(here.path());
     let ask = |address: &str, arguments: &[&str]| -> Value {
@@ -432,7 +432,7 @@ fn a_name_that_does_not_resolve_yet_is_tried_again() {
 /// Story: a large node was gone for as long as it took to read all of its files, whenever it was
 /// restarted.
 #[test]
-fn a_node_checks_its_pages_beside_its_work_unless_it_is_told_to_verify() {
+fn a_node_checks_every_page_before_serving_only_with_the_verify_flag() {
     let here = tempfile::tempdir().expect("a directory");
     let checked_first = |arguments: &[&str]| {
         let mut command = firstcome(here.path(), SERVE);

@@ -45,7 +45,7 @@ const NOT_RUN: [&str; 9] = [
 type Verb = (Vec<String>, Command);
 
 #[test]
-fn no_value_of_any_argument_exits_as_a_bug() {
+fn no_argument_value_causes_a_crash_or_an_internal_error() {
     let [data, here] = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
     let (_node, address) = development_node(data.path());
     until("it is ready", || {

@@ -68,32 +68,32 @@ fn goes_on(level: u64) {
 }
 
 #[test]
-fn the_orders_and_mails_of_level_1_go_on() {
+fn orders_and_mails_from_level_1_still_work_in_this_release() {
     goes_on(1);
 }
 
 #[test]
-fn the_orders_and_mails_of_level_2_go_on() {
+fn orders_and_mails_from_level_2_still_work_in_this_release() {
     goes_on(2);
 }
 
 #[test]
-fn the_orders_and_mails_of_level_3_go_on() {
+fn orders_and_mails_from_level_3_still_work_in_this_release() {
     goes_on(3);
 }
 
 #[test]
-fn the_orders_and_mails_of_level_4_go_on() {
+fn orders_and_mails_from_level_4_still_work_in_this_release() {
     goes_on(4);
 }
 
 #[test]
-fn the_orders_and_mails_of_level_5_go_on() {
+fn orders_and_mails_from_level_5_still_work_in_this_release() {
     goes_on(5);
 }
 
 #[test]
-fn the_orders_and_mails_of_level_6_go_on() {
+fn orders_and_mails_from_level_6_still_work_in_this_release() {
     goes_on(6);
 }
 

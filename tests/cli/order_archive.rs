@@ -35,7 +35,7 @@ fn succeeded((exit, shown): (i32, String)) -> String {
 }
 
 #[test]
-fn orders_leave_only_once_a_majority_has_them_and_every_node_and_backup_gets_the_files() {
+fn orders_are_archived_only_once_a_majority_has_the_file_and_nodes_and_backups_get_it() {
     let mut cluster = Cluster::start(&[0, 1, 2].map(|at| (at, SETTINGS)));
     let here = cluster.directory().to_owned();
     let folder = |at: usize| here.join(format!("data/n{}/order-archive", at + 1));

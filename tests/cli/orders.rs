@@ -173,7 +173,7 @@ fn an_order_is_corrected_by_its_number() {
 }
 
 #[test]
-fn a_transfer_has_two_weeks_and_one_that_is_later_still_counts() {
+fn the_payment_deadline_is_at_most_two_weeks_and_a_late_order_can_be_reinstated() {
     let shop = Shop::start();
     let lamp = shop.lamp();
     let sale = format!("sale create --product {lamp} --title Drop --units 1 --pay-within");
@@ -195,7 +195,7 @@ fn a_transfer_has_two_weeks_and_one_that_is_later_still_counts() {
 }
 
 #[test]
-fn the_address_can_follow_from_the_wishlist_and_in_the_line() {
+fn wishlist_orders_and_waitlist_entries_accept_address_later() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 1EUR --stock 1 --waitlist", "id");
     let [first, second] = [1, 2].map(|user| format!("--subject usr_{user:026}"));

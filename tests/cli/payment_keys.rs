@@ -66,7 +66,7 @@ fn a_secret_key_in_client_key_is_not_printed_with_the_settings() {
 }
 
 #[test]
-fn a_node_starts_with_keys_that_fit() {
+fn a_node_starts_with_valid_provider_keys_and_offers_the_payment_method() {
     for (provider, secret, client) in
         [("stripe", "rk_test_", "pk_test_"), ("toss", "test_sk_", "test_ck_")]
     {

@@ -201,7 +201,7 @@ fn buy_beside_abuse() -> bool {
 
 /// Story: the list of members took a `limit`, and returned all of them.
 #[test]
-fn the_list_of_members_keeps_to_its_limit() {
+fn the_member_list_is_paginated_by_limit_and_cursor() {
     let cluster = Cluster::start(&[]);
     let page = |query: &str| {
         let path = format!("/v1/cluster/members?consistency=local{query}");

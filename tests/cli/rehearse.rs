@@ -38,7 +38,7 @@ fn done(report: &Value) -> String {
 }
 
 #[test]
-fn a_drop_with_stripe_goes_from_code_to_mail_whatever_the_environment_says() {
+fn a_stripe_rehearsal_completes_every_stage_and_ignores_environment_overrides() {
     let here = tempfile::tempdir().expect("a directory");
     let decoy = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = decoy.local_addr().expect("an address");
@@ -74,7 +74,7 @@ fn a_drop_with_stripe_goes_from_code_to_mail_whatever_the_environment_says() {
 }
 
 #[test]
-fn a_drop_with_toss_names_the_setting_that_holds_it_up() {
+fn a_toss_rehearsal_reports_the_setting_that_causes_the_bottleneck() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--provider toss --buyers 7 --units 6 --nodes 3 --skip-accounts --together \
                  --patience 1m --set payments.toss.concurrency=1 --json";
@@ -119,7 +119,7 @@ fn a_draw_is_compared_with_first_come() {
 }
 
 #[test]
-fn a_drop_goes_through_the_pages_from_code_to_mail() {
+fn a_rehearsal_through_the_pages_completes_every_stage() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--pages --watchers 5 --buyers 6 --units 4 --provider-delay 20ms --mail-delay 20ms \
                  --patience 1m --set raft.election_min=1500ms --set raft.election_max=2500ms --json";
@@ -151,7 +151,7 @@ fn buyers_sign_in_by_code_through_the_api_and_the_pages() {
 }
 
 #[test]
-fn a_draw_goes_through_the_pages_and_losers_of_first_come_try_again() {
+fn a_draw_rehearsal_through_the_pages_completes_and_first_come_losers_retry() {
     let here = tempfile::tempdir().expect("a directory");
     // The provider takes longer than a loser waits.
     let flags = "--pages --opening draw --provider toss --provider-delay 4s --buyers 5 --units 3 \

@@ -187,7 +187,7 @@ fn a_repair_is_mailed_happens_once_a_day_and_keeps_the_old_files_for_two_weeks()
 }
 
 #[test]
-fn a_learner_stays_one_even_if_it_is_set_back_to_before_its_repair() {
+fn a_learner_stays_a_learner_even_if_its_disk_is_rolled_back_to_before_its_repair() {
     let (mut cluster, _) = shop();
     cluster.insist("cluster demote n3 --yes");
     let copy = kill_and_copy(&mut cluster, 2);

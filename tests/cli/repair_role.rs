@@ -171,7 +171,7 @@ fn a_node_that_cannot_join_again_raises_an_alarm_on_every_host_until_it_is_remov
 }
 
 #[test]
-fn a_node_that_has_joined_although_its_old_id_was_given_up_leaves_again() {
+fn a_rejoined_node_leaves_again_if_an_operator_asked_to_remove_its_old_id() {
     let (mut cluster, _) = shop();
     cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);

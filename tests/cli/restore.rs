@@ -176,7 +176,7 @@ fn a_clean_stop_archives_everything_and_newer_history_is_not_dropped_unasked() {
 }
 
 #[test]
-fn erasures_and_blocks_do_not_come_back_but_refused_ones_stay_refused() {
+fn a_restore_reapplies_later_erasures_and_blocks_but_not_refused_ones() {
     let mut shop = Shop::new();
     let lamp = shop.lamp();
     let [of_kim, ..] = [KIM, LEE, MAX].map(|customer| shop.order(&lamp, customer));
@@ -218,7 +218,7 @@ fn erasures_and_blocks_do_not_come_back_but_refused_ones_stay_refused() {
 }
 
 #[test]
-fn an_admin_who_was_demoted_stays_so_also_as_the_last_one() {
+fn a_restore_reapplies_a_later_demotion_even_of_the_last_admin() {
     let mut shop = Shop::new();
     fs::write(shop.path("password"), PASSWORD).expect("a file");
     let create = "admin create --name Ann --phone 01012345678 --password-file password --email";
@@ -237,7 +237,7 @@ fn an_admin_who_was_demoted_stays_so_also_as_the_last_one() {
 }
 
 #[test]
-fn a_backup_names_its_keys_and_a_retired_one_stays_retired() {
+fn a_backup_lists_the_key_versions_it_needs_and_a_restore_keeps_retired_keys_retired() {
     let mut shop = Shop::new();
     shop.order(&shop.lamp(), KIM);
     let point = shop.ask("backup save base")["revision"].clone();

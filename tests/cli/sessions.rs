@@ -269,7 +269,7 @@ fn a_session_is_not_renewed_on_a_full_disk() {
 }
 
 #[test]
-fn two_processes_that_refresh_at_once_both_go_on() {
+fn two_processes_that_refresh_at_once_both_succeed() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let both = Barrier::new(2);
@@ -393,7 +393,7 @@ fn passwords_come_from_a_file_or_standard_input() {
 }
 
 #[test]
-fn the_first_admin_needs_the_master_key_and_a_second_one_another_way() {
+fn admin_create_needs_the_master_key_and_suggests_customer_role_if_an_admin_exists() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a0"]));
@@ -474,7 +474,7 @@ fn admins_list_block_and_promote_users() {
 }
 
 #[test]
-fn staff_verbs_send_what_the_api_wants() {
+fn staff_commands_send_the_expected_api_requests() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(|asked| match asked.line.as_str() {

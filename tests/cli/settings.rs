@@ -214,7 +214,7 @@ fn issuers_are_set_in_the_file_only() {
 }
 
 #[test]
-fn later_layers_win_and_origins_are_shown() {
+fn flags_override_variables_which_override_the_file_and_each_origin_is_shown() {
     let here = tempfile::tempdir().expect("a directory");
     std::fs::write(here.path().join("c.toml"), EXAMPLE).expect("the file");
     let file = &["--config", "c.toml", "--node", "n1"][..];

@@ -15,7 +15,7 @@ fn says(printed: &str, words: &str) {
 }
 
 #[test]
-fn values_are_read_as_they_are_typed_and_what_is_supplied_is_said() {
+fn values_are_accepted_in_everyday_formats_and_assumed_units_or_zones_are_reported() {
     let shop = Shop::start();
     shop.exits(0, "shop set currency=KRW time_zone=Asia/Seoul");
     let create = "product create --name Lamp --price \u{20a9}15,000 --stock 1,000 --returnable N";
@@ -55,7 +55,7 @@ fn values_are_read_as_they_are_typed_and_what_is_supplied_is_said() {
 }
 
 #[test]
-fn the_wrong_scheme_is_named_and_nothing_may_have_been_executed() {
+fn a_url_with_the_wrong_scheme_exits_with_69_and_suggests_the_right_one() {
     let here = tempfile::tempdir().expect("a directory");
     ok(here.path(), "certs init");
     ok(here.path(), "certs issue --api --host localhost");

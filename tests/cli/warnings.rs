@@ -39,7 +39,7 @@ fn warned(url: &str, words: &str) {
 }
 
 #[test]
-fn a_full_disk_takes_nothing_new_but_payments_and_cancellations_go_on() {
+fn a_full_disk_refuses_new_orders_but_accepts_payments_and_cancellations() {
     let here = tempfile::tempdir().expect("a directory");
     let (running, url) = node(here.path(), &[]);
     let lamp = create_lamp(here.path(), &url);

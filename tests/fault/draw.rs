@@ -86,6 +86,6 @@ fn an_entry_added_after_the_freeze_is_caught_by_the_root() {
 }
 
 #[test]
-fn a_second_throw_is_caught_by_the_commitment() {
+fn a_repeated_draw_is_caught_by_the_commitment_check() {
     is_caught("draw_thrown_again", "commitment");
 }

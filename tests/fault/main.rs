@@ -22,7 +22,7 @@ use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[test]
-fn a_fault_binary_says_so_and_holds_every_marker() {
+fn a_fault_binary_shows_fault_in_its_version_and_contains_every_marker() {
     let contains = search_in(env!("CARGO_BIN_EXE_firstcome"));
     for marker in MARKERS {
         assert!(contains(marker), "{marker:?} would be looked for in vain");
@@ -120,7 +120,7 @@ impl Broken {
 
 /// SIGKILL loses what was not synced, and nothing that was acknowledged.
 #[test]
-fn an_acknowledged_write_survives_the_power() {
+fn an_acknowledged_write_survives_a_simulated_power_loss() {
     let here = tempfile::tempdir().expect("a directory");
     let mut made: Vec<String> = Vec::new();
     for life in 0..4 {
@@ -139,7 +139,7 @@ fn an_acknowledged_write_survives_the_power() {
 }
 
 #[test]
-fn a_failpoint_ends_the_node_with_the_code_of_a_bug() {
+fn a_panic_at_a_failpoint_exits_with_70() {
     let here = tempfile::tempdir().expect("a directory");
     let mut node = Broken::start(here.path());
     let point = json!({"do": "failpoint", "name": "log_append_after", "action": "panic"});
@@ -149,7 +149,7 @@ fn a_failpoint_ends_the_node_with_the_code_of_a_bug() {
 }
 
 #[test]
-fn a_failing_disk_ends_the_node_with_the_code_of_the_disk() {
+fn a_failed_disk_write_exits_with_74() {
     let here = tempfile::tempdir().expect("a directory");
     let mut node = Broken::start(here.path());
     let fault = json!({"do": "disk", "action": "enospc", "file": "log"});
@@ -159,7 +159,7 @@ fn a_failing_disk_ends_the_node_with_the_code_of_the_disk() {
 }
 
 #[test]
-fn triggers_and_clock_are_obeyed() {
+fn the_fault_socket_accepts_snapshot_election_clock_and_bug_commands() {
     let here = tempfile::tempdir().expect("a directory");
     let mut node = Broken::start(here.path());
     assert_eq!(code(&node.create_product(here.path(), "Lamp")), 0);

@@ -53,7 +53,7 @@ fn take(collector: &TcpListener) -> (String, Vec<u8>) {
 }
 
 #[test]
-fn a_sampled_request_is_a_span_of_its_trace_and_another_is_not() {
+fn only_a_sampled_request_is_exported_as_a_span_of_its_trace() {
     let here = tempfile::tempdir().expect("a directory");
     let collector = TcpListener::bind("127.0.0.1:0").expect("a port");
     let endpoint = format!("http://{}", collector.local_addr().expect("its address"));

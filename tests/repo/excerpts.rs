@@ -31,7 +31,7 @@ fn stands_in(lines: &[String], text: &str) -> bool {
 }
 
 #[test]
-fn excerpts_stand_in_the_files_they_come_from() {
+fn code_excerpts_in_the_docs_match_their_source_files() {
     let excerpts = excerpts(&read("docs/internals/extending.md"));
     assert!(!excerpts.is_empty(), "found no excerpts: is the search broken?");
     for (file, lines) in excerpts {

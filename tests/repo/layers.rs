@@ -61,7 +61,7 @@ fn the_pages_and_their_crates_depend_on_no_crate_of_the_server() {
 }
 
 #[test]
-fn no_page_or_verb_spells_out_a_path_of_the_api() {
+fn no_page_or_cli_command_hard_codes_an_api_path() {
     let sources =
         ["crates/web/src", "cli/src/command"].map(|folder| files(folder, &[".rs"])).concat();
     assert!(sources.len() > 100);

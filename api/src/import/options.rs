@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn options_are_read_as_people_write_them() {
+    fn option_cells_parse_with_common_separators_and_ambiguous_ones_are_rejected() {
         for (cell, expected) in [
             ("Colour: Red, Size: 42", "Colour>Red|Size>42"),
             ("Colour=Red;Size=42;", "Colour>Red|Size>42"),

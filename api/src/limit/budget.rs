@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn buy_forms_pile_up_and_are_never_refused() {
+    async fn buy_forms_beyond_the_queue_limit_proceed_without_a_permit() {
         let budgets = Budgets::new(MANY_BUY_FORMS, Arc::default());
         let mut held = Vec::new();
         for _ in 0..MANY_BUY_FORMS {

@@ -144,7 +144,7 @@ mod tests {
 
     /// Story: one non-text byte from a client hid the address that the proxy had appended.
     #[test]
-    fn bytes_of_a_client_do_not_hide_its_address() {
+    fn non_text_bytes_in_x_forwarded_for_do_not_hide_the_client_address() {
         let trusted_proxies = vec!["127.0.0.1/32".parse().unwrap()];
         let limits = RateLimits { trusted_proxies, ..RateLimits::default() };
         let peer = direct("127.0.0.1");
@@ -159,7 +159,7 @@ mod tests {
 
     /// An API key restricted to 127.0.0.1 is meant for programs on this machine.
     #[test]
-    fn the_clients_of_a_local_proxy_are_not_at_its_address() {
+    fn requests_through_a_local_proxy_are_not_attributed_to_the_loopback_address() {
         let limits = RateLimits::default();
         let local = direct("::1");
         let mut headers = HeaderMap::new();
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_the_shops_own_server_orders_without_limit() {
+    fn a_possible_local_proxy_is_rate_limited_on_auth_but_not_on_purchases_or_admin() {
         let peer = PeerAddress { bare_proxy: BareProxy::Maybe, ..direct("127.0.0.1") };
         let counted = |budget| RateLimits::default().counted(peer, &HeaderMap::new(), budget);
         assert!(counted(Budget::Purchase).is_none() && counted(Budget::Admin).is_none());

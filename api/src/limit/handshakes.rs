@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_crowd_of_handshakes_keeps_its_order_and_lets_a_click_pass() {
+    async fn queued_handshakes_run_in_order_and_do_not_starve_other_tasks() {
         let handshakes = Arc::new(Handshakes::default());
         let served = Arc::new(Mutex::new(Vec::new()));
         let mut tasks = tokio::task::JoinSet::new();
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_silent_client_gets_five_seconds_and_a_minute_in_a_crowd() {
+    async fn a_handshake_times_out_after_five_seconds_or_after_a_minute_under_load() {
         let handshakes = Handshakes::default();
         let seconds_of_patience = async || {
             let began = tokio::time::Instant::now();

@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_evident_proxy_is_named_for_an_hour_and_puts_nobody_else_under_suspicion() {
+    async fn a_detected_proxy_is_reported_for_an_hour_and_other_local_clients_are_unaffected() {
         for (version, sign) in [(Version::HTTP_10, "a: b"), (Version::HTTP_11, "x-real-ip: ::2")] {
             let proxies = LocalProxies::default();
             assert_eq!(see_at(&proxies, "/", version, &[HERE, sign]), Yes);
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_browser_reveals_a_silent_proxy_for_good() {
+    async fn a_proxy_detected_from_browser_headers_is_remembered_until_restart() {
         for browser in [
             [HERE, SAME_ORIGIN, "referer: https://shop.example/sales?q=1"],
             [HERE, "sec-fetch-site: same-site", "origin: https://www.shop.example"],
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proxy_that_names_its_clients_has_to_be_listed() {
+    fn a_proxy_that_sends_x_forwarded_for_causes_advice_until_it_is_trusted() {
         let proxies = LocalProxies::default();
         assert_eq!(see(&proxies, &["host: shop.example", SAME_ORIGIN, FORGED]), No);
         assert!(proxies.advice(&[]).unwrap().contains("limits.trusted_proxies"));

@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn one_client_leaves_a_quarter_and_waits_for_its_own_units() {
+    async fn one_client_gets_at_most_three_quarters_of_the_pool_and_then_waits() {
         let client = |number: u8| Some(Client::at([192, 0, 2, number].into()));
         let pool = Pool::new(100);
         let mut held: Vec<_> = std::iter::from_fn(|| pool.try_take(client(1), 1)).collect();

@@ -650,7 +650,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ipv6_client_is_its_first_half() {
+    fn ipv6_clients_are_rate_limited_by_their_64_bit_prefix() {
         let limits = limits(Rate::new(1, HOUR));
         let read = |text| !limits.check_address(Budget::PublicRead, address(text)).unwrap().is_over;
         assert!(read("2001:db8:1:2::1"));

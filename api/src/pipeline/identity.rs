@@ -213,7 +213,7 @@ mod tests {
     use crate::app::options::ApiOptions;
 
     #[tokio::test]
-    async fn token_ahead_of_node_waits_then_503() {
+    async fn a_token_from_an_unapplied_revision_waits_and_then_gets_503() {
         let dir = tempfile::tempdir().unwrap();
         let mut options = Options::new("n1", dir.path().to_owned());
         options.bootstrap = true;

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_in_line_poll_again_by_the_opening() {
+    fn the_poll_interval_in_a_waitlist_is_capped_by_the_time_until_the_opening() {
         assert_eq!([500_000, 10_000, -5000].map(|ms| longest_wait(ms, 7)), [400, 45, 45]);
         assert_eq!(longest_wait(-5000, 0), u32::MAX);
     }

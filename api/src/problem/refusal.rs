@@ -490,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_text_refers_to_is_in_the_document() {
+    fn fields_mentioned_in_a_problem_detail_are_present_in_the_problem_document() {
         let mut missing = Vec::new();
         for (refusal, code, ..) in one_of_each() {
             let json = document(&of_refusal(&refusal, AT));

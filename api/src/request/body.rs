@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn shapes_are_refused_with_a_pointer() {
+    fn schema_violations_are_refused_with_a_json_pointer_to_the_field() {
         for (body, pointer, code) in [
             (r#"{"lines":[{"quantity":-1}]}"#, "/lines/0/quantity", "out_of_range"),
             (r#"{"lines":[{"quantity":99999999999}]}"#, "/lines/0/quantity", "out_of_range"),
@@ -373,7 +373,7 @@ mod tests {
 
     /// Story: the error for a number that was too large said "must be u32".
     #[test]
-    fn texts_name_no_types_of_the_program() {
+    fn error_details_do_not_mention_rust_types() {
         let detail = |body: &str| ask(body)["errors"][0]["detail"].as_str().unwrap().to_owned();
         for body in [r#"{"lines":[{"quantity":-1}]}"#, r#"{"lines":[{"quantity":"1"}]}"#] {
             assert_eq!(detail(body), "must be a whole number from 0 to 4294967295", "{body}");
@@ -394,14 +394,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_is_malformed() {
+    fn invalid_json_is_refused_as_malformed_json() {
         for body in ["", "{", "{\"lines\":[]} x", "nope", "\u{0}"] {
             assert_eq!(ask(body)["code"], "malformed_json", "{body}");
         }
     }
 
     #[test]
-    fn what_was_sent_is_not_repeated() {
+    fn error_responses_do_not_echo_the_submitted_value() {
         let json = ask(r#"{"lines":[{"quantity":"010-1234-5678"}]}"#);
         assert!(!json.to_string().contains("010-1234"), "{json}");
     }

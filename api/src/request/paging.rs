@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_cannot_pass_for_two() {
+    fn a_filter_value_with_separators_cannot_share_a_cursor_with_two_filters() {
         let keys = keys();
         let one = ListName::new("p").filter("q", Some("a|status=1:b"));
         let two = ListName::new("p").filter("q", Some("a")).filter("status", Some("b"));
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn ledger_keys_survive() {
+    fn ledger_keys_round_trip_through_a_cursor() {
         let keys = keys();
         let list = ListName::new("ledger");
         for pool in [PoolId::Product(ProductId::new(3)), PoolId::Sale(SaleId::new(4))] {

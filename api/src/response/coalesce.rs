@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_request_that_gives_up_does_not_keep_the_others() {
+    async fn a_canceled_request_does_not_block_the_other_waiting_requests() {
         let shared = SharedRound::new();
         let mut stuck = Box::pin(shared.run(std::future::pending()));
         let mut next = Box::pin(shared.run(async { 2 }));

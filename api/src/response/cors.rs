@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_origins_are_taken() {
+    fn the_origin_list_rejects_entries_that_are_not_plain_origins() {
         let two = "https://shop.example, http://localhost:3000";
         assert_eq!(two.parse::<Origins>().unwrap().to_string(), two);
         assert_eq!("".parse::<Origins>(), Ok(Origins::default()));

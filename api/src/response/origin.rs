@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_that_was_accepted_and_cannot_match_has_a_defect() {
+    fn a_malformed_origin_pattern_reports_a_defect_and_does_not_match() {
         for (entry, origin) in [
             ("https://*", "https://evil"),
             ("https://*.com", "https://evil.com"),

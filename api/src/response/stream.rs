@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_has_a_few_streams_and_gets_a_place_back() {
+    fn a_client_is_limited_to_five_streams_and_closing_one_frees_its_slot() {
         let streams = Streams::new(100, 100);
         let address = Some(at("203.0.113.7"));
         let mut own: Vec<_> = (0..5).map(|_| streams.enter(Some(customer(1)), address)).collect();
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_three_lines_and_an_empty_one() {
+    fn an_event_is_encoded_as_id_event_and_data_lines_followed_by_a_blank_line() {
         let text = event("7", "stock.changed", &serde_json::json!({ "text": "a\nb" }));
         assert_eq!(text, "id: 7\nevent: stock.changed\ndata: {\"text\":\"a\\nb\"}\n\n");
     }

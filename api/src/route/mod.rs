@@ -65,7 +65,7 @@ mod tests {
     use crate::pipeline::direct::Pattern;
 
     #[test]
-    fn every_route_declares_its_sender() {
+    fn only_auth_and_callback_routes_allow_anonymous_writes_and_admin_routes_need_staff() {
         for spec in specs() {
             let open = spec.permission.is_public();
             let write = spec.operation.verb != Verb::Get;
@@ -94,7 +94,7 @@ mod tests {
 
     /// Story: retiring a key version scans every row, and timed out after 15 seconds.
     #[test]
-    fn only_what_reads_many_rows_takes_a_file_or_calls_outside_may_take_long() {
+    fn only_the_listed_slow_routes_have_an_extended_timeout() {
         let specs = specs();
         let long = specs.iter().filter(|spec| spec.time_max > Spec::GET.time_max);
         let mut long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn every_reference_leads_somewhere() {
+    fn every_ref_in_the_openapi_document_resolves() {
         let (_, document) = document();
         let text = document.to_string();
         for reference in text.split("\"$ref\":\"#").skip(1) {
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn responses_allow_new_words_and_each_event_has_typed_data() {
+    fn response_enums_allow_unknown_values_and_events_have_typed_data() {
         let (_, document) = document();
         let schemas = &document["components"]["schemas"];
         for (name, field) in

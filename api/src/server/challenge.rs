@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_a_token_is_echoed() {
+    async fn an_acme_challenge_is_answered_only_for_a_well_formed_token() {
         let echoed = answer(Some("a-B_9"), Some("THUMB".into()));
         assert!(echoed.headers()["content-type"].to_str().unwrap().starts_with("text/plain"));
         assert_eq!(echoed.collect().await.unwrap().to_bytes(), "a-B_9.THUMB");

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_paths_lead_to_the_shop() {
+    fn every_path_is_redirected_to_the_https_url_of_the_shop() {
         for (uri, path) in [
             ("/sales/1?size=42", "/sales/1?size=42"),
             ("http://other.example/a", "/a"),

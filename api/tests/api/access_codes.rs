@@ -68,7 +68,7 @@ fn assert_invalid(reply: &Reply) {
 }
 
 #[tokio::test]
-async fn codes_are_shown_to_their_request_and_stored_nowhere() {
+async fn codes_are_returned_on_creation_and_replay_but_never_stored_in_plain_text() {
     let site = start().await;
     let sale = presale(&site, json!({})).await;
     let first = make(&site, &sale, 10_000, 2).key("k").send().await;
@@ -157,7 +157,7 @@ async fn a_use_comes_back_when_its_order_expires_or_is_canceled() {
 }
 
 #[tokio::test]
-async fn an_entrant_keeps_the_use_until_the_freeze_and_hands_it_to_the_order() {
+async fn a_draw_entry_keeps_its_code_use_after_leaving_and_passes_it_to_the_winning_order() {
     let site = start().await;
     let draw = json!({ "opening": { "mode": "draw" }, "opens_at": site.instant(3_600_000) });
     let sale = presale(&site, draw).await;

@@ -222,7 +222,7 @@ async fn everything_works_while_the_account_does_not_change() {
 }
 
 #[tokio::test]
-async fn each_change_ends_what_the_manual_says() {
+async fn each_account_change_revokes_the_credentials_that_the_manual_lists() {
     let table = table();
     assert_eq!(table.len(), 8, "seven changes, and the head");
     for row in &table[1..] {

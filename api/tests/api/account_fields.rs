@@ -221,7 +221,7 @@ async fn values_are_taken_up_to_their_limits() {
 }
 
 #[tokio::test]
-async fn an_address_has_many_spellings_and_wrong_codes_are_refused() {
+async fn email_addresses_are_normalized_and_malformed_addresses_and_codes_are_refused() {
     let site = Site::start().await;
     let token = user(&site, "Root@B\u{fc}cher.Example").await;
     let shown = site.get("/v1/me").token(&token).send().await.is(200);

@@ -46,7 +46,7 @@ pub(crate) async fn manage(site: &Site, by: &str, id: &Value, change: &Value) ->
 }
 
 #[tokio::test]
-async fn from_a_mail_to_a_purchase_and_out_again() {
+async fn a_user_signs_up_logs_in_buys_and_logs_out() {
     let site = Site::start().await;
     let user = signed_up(&site, "Kim@Example.com ").await;
     assert_eq!((&user["object"], &user["role"]), (&json!("user"), &json!("customer")));
@@ -174,7 +174,7 @@ async fn a_sign_up_can_be_repeated_with_its_key_and_not_without() {
 }
 
 #[tokio::test]
-async fn login_unknown_and_known_same_shape_and_time() {
+async fn a_failed_login_looks_the_same_for_known_and_unknown_accounts() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let wrong = login(&site, "a@example.com", "another password").send().await;
@@ -262,7 +262,7 @@ async fn a_refresh_whose_response_was_lost_can_be_repeated_for_five_minutes() {
 }
 
 #[tokio::test]
-async fn bad_mac_closes_nothing() {
+async fn a_forged_refresh_token_is_refused_without_ending_the_session() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let tokens = logged_in(&site, "a@example.com").await;
@@ -319,7 +319,7 @@ async fn a_user_changes_their_profile_and_password_and_ends_other_sessions() {
 }
 
 #[tokio::test]
-async fn epoch_bump_kills_all_sessions() {
+async fn blocking_a_user_revokes_all_their_sessions_even_after_unblocking() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;
@@ -364,7 +364,7 @@ async fn a_role_counts_from_the_next_request_on() {
 }
 
 #[tokio::test]
-async fn setup_token_dead_after_first_admin() {
+async fn bootstrap_is_refused_once_an_admin_exists() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let body = json!({
@@ -418,7 +418,7 @@ async fn logout_needs_the_token_of_a_session() {
 }
 
 #[tokio::test]
-async fn mails_that_wait_or_failed_are_listed_without_what_they_say() {
+async fn unsent_mails_are_listed_with_their_error_but_without_the_recipient() {
     let mut options = ApiOptions::default();
     options.mail.transport = "smtp".parse().unwrap();
     options.mail.smtp.host = "127.0.0.1".to_owned();
@@ -529,7 +529,7 @@ async fn nobody_notices_that_a_key_of_the_cluster_is_replaced() {
 }
 
 #[tokio::test]
-async fn only_keys_that_can_be_replaced_are() {
+async fn key_rotation_refuses_unrotatable_keys_invalid_delays_and_non_admins() {
     let site = Site::start().await;
     let rotate = |name: &str, body: &Value| {
         let path = format!("/v1/admin/keys/{name}/rotations");
@@ -625,7 +625,7 @@ async fn nothing_of_an_erased_account_is_left_in_receipts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn canary_pii_absent_from_log_snapshot_redb_traces() {
+async fn personal_data_and_secrets_are_not_in_plain_text_in_the_log_state_file_or_snapshot() {
     let site = Site::start().await;
     site.product("Canary cup", 1).await;
     let email = "canary.kim@secretmail.example";

@@ -227,7 +227,7 @@ async fn bad_input_is_refused_with_its_pointer() {
 
 /// Every field is at most as long as it may be, but sealed they are more than a row may hold.
 #[tokio::test]
-async fn an_address_has_a_limit_as_a_whole() {
+async fn an_address_is_refused_if_its_total_size_is_too_large_although_each_field_fits() {
     let site = Site::start().await;
     let letters = |count| "\u{1f3e0}".repeat(count);
     let mut body = least(&letters(50));
@@ -251,7 +251,7 @@ async fn an_address_has_a_limit_as_a_whole() {
 }
 
 #[tokio::test]
-async fn single_fields_change() {
+async fn a_patch_changes_only_the_given_fields_and_null_removes_optional_ones() {
     let site = Site::start().await;
     let address = post(&site, 1, &whole()).send().await.is(201);
     let reply = patch(&site, 1, &address, &json!({ "line1": "2 rue X", "label": null })).send();

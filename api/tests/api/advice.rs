@@ -33,7 +33,7 @@ async fn change(site: &Site, read: &str, write: &str, body: Value) {
 }
 
 #[tokio::test]
-async fn each_risky_setting_is_named_until_it_is_changed() {
+async fn each_risky_setting_causes_advice_until_it_is_changed() {
     let site = Site::start().await;
     assert_eq!(named(&site).await, ["url"]);
     change(&site, "/v1/shop", "/v1/admin/shop", json!({ "url": "https://shop.example" })).await;
@@ -52,7 +52,7 @@ async fn each_risky_setting_is_named_until_it_is_changed() {
 }
 
 #[tokio::test]
-async fn paid_test_orders_are_named_in_production() {
+async fn paid_sandbox_orders_cause_advice_only_in_production() {
     let site = Site::start().await;
     let sale = site.sale(5, 5).await;
     let customer = site.customer(1);

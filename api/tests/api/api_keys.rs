@@ -28,7 +28,7 @@ async fn staff(site: &Site, role: &str) -> (Value, Value) {
 }
 
 #[tokio::test]
-async fn apikey_scope_ip_expiry() {
+async fn an_api_key_is_limited_by_its_scopes_networks_expiry_and_owner() {
     // This machine is a proxy, so that a test can come from anywhere.
     let trusted_proxies = vec!["127.0.0.1/32".parse().unwrap()];
     let limits = RateLimits { trusted_proxies, ..RateLimits::default() };
@@ -143,7 +143,7 @@ async fn a_key_is_made_with_the_password_and_shown_once() {
 }
 
 #[tokio::test]
-async fn a_wrong_key_is_refused_and_so_is_one_that_could_do_too_much() {
+async fn malformed_keys_are_rejected_and_keys_with_forbidden_scopes_cannot_be_created() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let owner = &root["user_id"];
@@ -190,7 +190,7 @@ async fn a_wrong_key_is_refused_and_so_is_one_that_could_do_too_much() {
 /// Story: the token that a shop's server had for a customer became one of staff when the customer
 /// did.
 #[tokio::test]
-async fn an_issued_token_stays_a_customers_and_can_be_ended() {
+async fn an_issued_token_keeps_the_customer_role_after_a_promotion_and_can_be_revoked() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;

@@ -30,7 +30,7 @@ async fn answer(mut stream: TcpStream) -> Reply {
 
 /// Story: a stranger could have ten thousand bodies read and kept.
 #[tokio::test]
-async fn no_body_is_awaited_from_those_who_may_not_send_it() {
+async fn a_refused_request_is_answered_without_waiting_for_its_body() {
     let site = Site::start().await;
     let customer = site.customer(1);
     for (path, token, length, status, code) in [

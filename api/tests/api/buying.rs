@@ -32,7 +32,7 @@ async fn a_purchase_has_the_documented_shape() {
 }
 
 #[tokio::test]
-async fn same_key_same_outcome() {
+async fn a_retry_with_the_same_idempotency_key_replays_the_first_response() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let first = site.order(1, "k", &sale, 1).send().await;
@@ -61,7 +61,7 @@ async fn a_refusal_is_replayed_byte_for_byte() {
 }
 
 #[tokio::test]
-async fn lost_race_is_sold_out() {
+async fn buyers_who_lose_the_race_for_the_last_units_get_sold_out() {
     let site = Site::start().await;
     let sale = site.sale(3, 1).await;
     let asks = (0..12_u128).map(|user| site.order(100 + user, "k", &sale, 1).send());
@@ -126,7 +126,7 @@ async fn a_settlement_needs_a_key() {
 }
 
 #[tokio::test]
-async fn failure_never_looks_sold_out() {
+async fn an_unknown_sale_or_a_lagging_node_is_not_reported_as_sold_out() {
     let site = Site::start().await;
     let missing = json!({ "id": "sal_00000000000000000000000001" });
     let json = site.order(1, "k", &missing, 1).send().await.is_problem(404, "not_found");

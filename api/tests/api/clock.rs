@@ -50,7 +50,7 @@ async fn an_admin_moves_log_time_past_a_deadline() {
 }
 
 #[tokio::test]
-async fn time_passes_by_itself_elsewhere() {
+async fn the_clock_cannot_be_advanced_when_the_test_clock_is_off() {
     let site = Site::start().await;
     let ask = site.post("/v1/admin/test-clock/advances").token(&site.admin());
     ask.json(&json!({ "seconds": 60 })).send().await.is_problem(409, "test_clock_off");

@@ -9,7 +9,7 @@ use crate::support::days::{next_morning, text};
 const REVEALS: &str = "/v1/admin/order-reveals";
 
 #[tokio::test]
-async fn the_customers_of_a_page_cost_one_audit_entry() {
+async fn revealing_the_customers_of_several_orders_writes_one_audit_entry() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -43,7 +43,7 @@ async fn the_customers_of_a_page_cost_one_audit_entry() {
 }
 
 #[tokio::test]
-async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
+async fn exports_list_names_for_orders_without_a_parcel_and_one_row_per_parcel() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -132,7 +132,7 @@ async fn revenue_counts_money_on_the_day_it_moves_in_the_time_zone_of_the_shop()
 }
 
 #[tokio::test]
-async fn an_upgrade_keeps_taxes_and_says_since_when_it_counts() {
+async fn an_upgrade_keeps_the_tax_of_old_orders_and_revenue_counts_from_the_upgrade() {
     let shop = Shop::at(Level::SECOND).await;
     let ann = shop.person("ann").await;
     let book = shop.lamp(json!({ "price": won(2_000), "tax_basis_points": 700 })).await;

@@ -184,7 +184,7 @@ async fn one_account_cannot_have_codes_sent_to_any_number_of_addresses() {
 }
 
 #[tokio::test]
-async fn a_change_goes_on_while_its_keys_are_replaced() {
+async fn an_email_change_completes_during_a_key_rotation() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let id: UserId = tokens["user_id"].as_str().unwrap().parse().unwrap();

@@ -217,12 +217,12 @@ impl Shop {
 }
 
 #[tokio::test]
-async fn any_fault_script_settles() {
+async fn money_and_stock_stay_consistent_under_random_provider_faults() {
     settles(Level::KNOWN, 256).await;
 }
 
 #[tokio::test]
-async fn any_fault_script_settles_at_level_1() {
+async fn money_and_stock_stay_consistent_under_random_provider_faults_at_level_1() {
     settles(Level::FIRST, 96).await;
 }
 

@@ -95,7 +95,7 @@ async fn a_picture_is_served_as_it_was_sent_and_stored_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_no_whole_picture_is_refused() {
+async fn unsupported_truncated_and_oversized_images_are_refused() {
     let site = Site::start().await;
     let whole = png(1, 100);
     let others: [&[u8]; 5] = [
@@ -170,7 +170,7 @@ async fn level_1_has_no_pictures() {
 }
 
 #[tokio::test]
-async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
+async fn a_thumbnail_is_served_for_size_small_and_deleted_with_its_picture() {
     let site = Site::start().await;
     let large = png(1, 9_000);
     let small = png(2, 900);
@@ -209,7 +209,7 @@ async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
 }
 
 #[tokio::test]
-async fn an_upload_loses_its_location_and_an_older_picture_is_marked() {
+async fn location_metadata_is_stripped_from_uploads_and_flagged_on_older_pictures() {
     let site = Site::start().await;
     let photo = include_bytes!("../../../jepsen/fuzz/corpus/picture_location/exif-big-endian.jpg");
     let id = ImageId::new(7);
@@ -230,7 +230,7 @@ async fn an_upload_loses_its_location_and_an_older_picture_is_marked() {
 }
 
 #[tokio::test]
-async fn a_wrong_format_or_character_is_named() {
+async fn errors_identify_the_unsupported_file_format_or_control_character() {
     let site = Site::start().await;
     for (file, name) in
         [(&b"\0\0\0\x18ftypheix"[..], "HEIC"), (b"<?xml?>\n<svg/>", "SVG"), (b"GIF89a", "GIF")]

@@ -225,7 +225,7 @@ async fn staff_and_a_shops_server_order_for_a_customer() {
 }
 
 #[tokio::test]
-async fn no_claim_opens_a_staff_route() {
+async fn role_and_scope_claims_in_an_external_token_do_not_grant_staff_access() {
     let site = site().await;
     let mut claims = claims("alice");
     for (name, value) in [

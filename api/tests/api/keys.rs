@@ -170,7 +170,7 @@ async fn a_mail_that_this_node_cannot_open_is_tried_again_later() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn versions_that_nobody_has_are_not_activated() {
+async fn unknown_master_key_versions_cannot_be_activated_or_retired() {
     let site = started(&[ONE]).await;
     let admin = site.admin();
     for version in ["0", "2", "4294967296", "x", "-1"] {

@@ -155,7 +155,7 @@ async fn orders_are_listed_by_ticket_in_both_directions() {
 
 /// Story: names typed on some systems were not found, because those send the parts of a letter apart.
 #[tokio::test]
-async fn a_search_does_not_depend_on_how_letters_are_put_together() {
+async fn a_search_matches_both_composed_and_decomposed_unicode() {
     let site = Site::start().await;
     site.product("\u{cef5}", 1).await;
     for typed in ["%EC%BB%B5", "%E1%84%8F%E1%85%A5%E1%86%B8"] {

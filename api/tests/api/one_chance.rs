@@ -156,7 +156,7 @@ async fn a_purchase_outlasts_the_erasure_of_its_buyer() {
 }
 
 #[tokio::test]
-async fn units_stay_with_the_mailbox_that_was_charged_and_go_back_to_it() {
+async fn usage_stays_with_the_original_mailbox_after_an_email_change_until_cancellation() {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "old@example.com").await;
@@ -193,7 +193,7 @@ async fn a_mailbox_enters_a_draw_once_whatever_becomes_of_its_account() {
 }
 
 #[tokio::test]
-async fn accounts_with_one_claim_are_one_person() {
+async fn accounts_with_the_same_identity_claim_share_one_purchase_limit() {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "claim").await;
     let ann = external("ann", json!("4711"));
@@ -238,7 +238,7 @@ async fn fill(site: &Site, users: &[UserId]) {
 }
 
 #[tokio::test]
-async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
+async fn the_mailbox_backfill_after_an_upgrade_skips_a_damaged_account_and_continues() {
     let site = start_at(Level::FIRST).await;
     let ann = id_of(&signed_up(&site, "ann@example.com").await["id"]);
     let before = row(&site, ann);
@@ -265,7 +265,7 @@ async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
 }
 
 #[tokio::test]
-async fn the_first_admin_gets_a_mailbox_too() {
+async fn the_per_mailbox_limit_also_applies_to_the_first_admin() {
     let site = start_at(Level::KNOWN).await;
     let root = id_of(&admin(&site).await["user_id"]);
     fill(&site, &[root]).await;

@@ -39,7 +39,7 @@ async fn archive(site: &Site) -> Value {
 }
 
 #[tokio::test]
-async fn an_archived_order_is_gone_for_its_owner_and_whole_for_staff() {
+async fn an_archived_order_returns_410_to_its_owner_and_staff_can_read_it_in_the_archive() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let staff = |path: &str| site.get(path).token(&site.admin()).send();
     let product = site.product_of("Lamp", 5, &json!({ "no_shipping": false })).await;

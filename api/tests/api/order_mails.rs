@@ -250,7 +250,7 @@ async fn mails_carry_the_profile_the_shipping_fee_and_the_tax() {
 
 /// Story: an order that nobody shipped was mailed as "shipped", and then as "arrived".
 #[tokio::test]
-async fn timers_claim_nothing_about_the_parcel() {
+async fn mails_triggered_by_timers_do_not_claim_that_the_parcel_was_shipped_or_delivered() {
     let shop = Shop::start().await;
     let settings = "/v1/admin/settings";
     shop.patch(settings, settings, json!({ "ship_after_seconds": DAY })).await;
@@ -337,7 +337,7 @@ async fn the_reset_link_follows_the_profile() {
 }
 
 #[tokio::test]
-async fn more_time_for_an_order_that_is_paid_by_then_is_neither_sent_nor_failed() {
+async fn a_queued_extension_mail_is_dropped_if_the_order_is_paid_before_it_is_sent() {
     let (site, relay) = crate::mail::start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
     let shop = Shop::at(site).await;
     // A code takes the only connection, so the notices wait.

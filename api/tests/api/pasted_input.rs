@@ -94,7 +94,7 @@ async fn a_blank_in_a_patch_removes_what_null_removes_and_types_stay_strict() {
 }
 
 #[tokio::test]
-async fn a_limit_of_the_rules_is_named_with_its_number() {
+async fn quantity_and_body_size_errors_state_the_numeric_limit() {
     let site = Site::start().await;
     let lamp = site.product("Lamp", 500).await;
     let line = json!({ "product_id": lamp["id"], "quantity": 60 });

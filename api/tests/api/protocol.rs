@@ -14,7 +14,7 @@ use crate::buying::path;
 use crate::site::{Ask, Site};
 
 #[tokio::test]
-async fn request_ids_come_back_and_are_made_up_otherwise() {
+async fn a_request_id_is_echoed_and_one_is_generated_if_it_is_too_long() {
     let site = Site::start().await;
     let reply = site.get("/v1/time").header("request-id", "my-id-7").send().await;
     assert_eq!(reply.header("request-id"), Some("my-id-7"));
@@ -35,7 +35,7 @@ async fn every_answer_carries_a_revision() {
 }
 
 #[tokio::test]
-async fn nodes_are_named_to_those_who_may_read_the_cluster() {
+async fn node_name_headers_are_sent_only_to_callers_who_may_read_the_cluster() {
     let site = Site::start().await;
     let product = "/v1/products/none";
     for (reply, named) in [
@@ -53,7 +53,7 @@ async fn nodes_are_named_to_those_who_may_read_the_cluster() {
 }
 
 #[tokio::test]
-async fn min_revision_waits_or_gives_up() {
+async fn min_revision_is_served_if_reached_and_otherwise_returns_503() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let seen = sale["revision"].to_string();
@@ -78,7 +78,7 @@ async fn language_changes_words_but_no_code() {
 }
 
 #[tokio::test]
-async fn time_is_log_time() {
+async fn the_time_endpoint_returns_log_time_that_never_goes_backwards() {
     let site = Site::start().await;
     let time = site.get("/v1/time").send().await.is(200);
     assert!(time["revision"].is_u64());
@@ -89,7 +89,7 @@ async fn time_is_log_time() {
 }
 
 #[tokio::test]
-async fn the_cluster_shows_itself() {
+async fn cluster_endpoints_report_the_leader_members_and_state_hash() {
     let site = Site::start().await;
     for path in ["/v1/cluster", "/v1/cluster?consistency=local"] {
         let cluster = site.get(path).token(&site.operator()).send().await.is(200);

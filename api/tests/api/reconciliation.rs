@@ -53,7 +53,7 @@ pub(crate) fn key_of(toss: &Toss, payment: &Value) -> String {
 }
 
 #[tokio::test]
-async fn reconcile_finds_each_class() {
+async fn reconciliation_detects_every_kind_of_difference_between_provider_and_orders() {
     for level in LEVELS {
         finds_each_class(level).await;
     }

@@ -90,7 +90,7 @@ async fn a_login_needs_the_password_and_an_unused_code() {
 }
 
 #[tokio::test]
-async fn where_it_is_mandatory_staff_can_work_once_they_have_one() {
+async fn a_mandatory_second_factor_blocks_new_staff_sessions_until_it_is_set_up() {
     let site = Site::start().await;
     let earlier = admin(&site).await;
     let settings = patch(&site, "settings", &json!({ "require_second_factor": true })).await;
@@ -151,7 +151,7 @@ async fn a_sign_up_records_the_version_of_the_terms_that_it_names() {
 }
 
 #[tokio::test]
-async fn level_1_has_neither() {
+async fn second_factor_and_terms_version_are_unavailable_at_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let root = admin(&site).await;
     let mut sign_up = sign_up_body("kim@example.com", &verified(&site, "kim@example.com").await);

@@ -103,7 +103,7 @@ async fn a_code_makes_one_account_and_opens_one_session() {
 }
 
 #[tokio::test]
-async fn a_code_is_for_one_address_ten_minutes_and_five_tries() {
+async fn a_code_is_bound_to_one_address_and_expires_after_ten_minutes_or_five_wrong_tries() {
     let site = Site::start_with(options()).await;
     is_refused(&site, ANN, "12345678").await;
     let first = code(&site, ANN).await;
@@ -158,7 +158,7 @@ async fn staff_and_blocked_customers_get_the_same_answer_and_no_session() {
 }
 
 #[tokio::test]
-async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
+async fn a_sign_in_code_can_replace_the_password_but_never_grants_staff_access() {
     let site = Site::start_with(options()).await;
     let root = admin(&site).await;
     let ann = signed_in(&site, ANN).await;
@@ -200,7 +200,7 @@ async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
 }
 
 #[tokio::test]
-async fn an_upgraded_cluster_has_it_off_until_staff_switch_it_on() {
+async fn code_login_is_off_after_an_upgrade_until_staff_enable_it() {
     let site = Site::start_at(Level::SECOND, options()).await;
     ask(&site, ANN).await.is_problem(409, "feature_unavailable");
     enter(&site, ANN, "12345678").send().await.is_problem(409, "feature_unavailable");

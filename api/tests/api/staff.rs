@@ -6,7 +6,7 @@ use crate::buying::{path, settle};
 use crate::site::Site;
 
 #[tokio::test]
-async fn staff_edits_name_the_version_they_saw() {
+async fn staff_edits_require_if_match_with_the_current_version() {
     let site = Site::start().await;
     let product = site.product("Cup", 1).await;
     let at = path(&product, "/v1/admin/products", "");
@@ -104,7 +104,7 @@ async fn allotments_move_units_between_sale_and_product() {
 }
 
 #[tokio::test]
-async fn a_sale_pauses_goes_on_and_closes() {
+async fn a_sale_can_be_paused_resumed_and_closed() {
     let site = Site::start().await;
     let sale = site.sale(2, 1).await;
     let step = |name: &str| {
@@ -120,7 +120,7 @@ async fn a_sale_pauses_goes_on_and_closes() {
 }
 
 #[tokio::test]
-async fn an_order_walks_to_its_return() {
+async fn an_order_moves_from_paid_through_shipped_and_delivered_to_returned() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let order = site.order(1, "k", &sale, 1).send().await.is(201);
@@ -146,7 +146,7 @@ async fn an_order_walks_to_its_return() {
 }
 
 #[tokio::test]
-async fn the_ledger_tells_every_movement() {
+async fn the_ledger_lists_every_stock_movement_of_a_pool() {
     let site = Site::start().await;
     let sale = site.sale(2, 1).await;
     let order = site.order(1, "k", &sale, 1).send().await.is(201);
@@ -166,7 +166,7 @@ async fn the_ledger_tells_every_movement() {
 }
 
 #[tokio::test]
-async fn events_are_read_on_without_gaps_or_repeats() {
+async fn paging_through_events_has_no_gaps_or_duplicates() {
     let site = Site::start().await;
     let sale = site.sale(5, 1).await;
     for user in 1..=3 {
@@ -234,7 +234,7 @@ async fn events_show_money_with_its_currency_and_name_what_they_are_about() {
 }
 
 #[tokio::test]
-async fn settings_change_as_a_whole_version() {
+async fn a_settings_patch_is_validated_and_refused_if_its_version_is_stale() {
     let site = Site::start().await;
     let admin = site.admin();
     let first = site.get("/v1/admin/settings").token(&admin).send().await;

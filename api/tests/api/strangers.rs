@@ -71,7 +71,7 @@ async fn wrong_passwords_are_counted_the_same_with_and_without_an_account() {
 
 /// Story: anybody could keep the owner of an address out of a sale, by guessing their password.
 #[tokio::test]
-async fn throttle_spares_known_device() {
+async fn login_throttling_does_not_block_a_known_device() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     signed_up(&site, "b@example.com").await;
@@ -93,7 +93,7 @@ async fn throttle_spares_known_device() {
 
 /// Story: with somebody's access token, their password could be guessed without end.
 #[tokio::test]
-async fn a_wrong_current_password_counts_like_one_at_login() {
+async fn a_wrong_current_password_is_throttled_like_a_failed_login() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let tokens = logged_in(&site, "a@example.com").await;

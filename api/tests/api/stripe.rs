@@ -74,7 +74,7 @@ async fn an_order_is_paid_with_stripe_and_refunded() {
 }
 
 #[tokio::test]
-async fn client_secret_only_for_its_buyer() {
+async fn the_client_secret_is_shown_only_to_its_buyer_and_never_stored_in_plain_text() {
     for level in LEVELS {
         let (site, _stripe) = start(level).await;
         let order = order(&site).await;
@@ -109,7 +109,7 @@ async fn client_secret_only_for_its_buyer() {
 }
 
 #[tokio::test]
-async fn money_is_captured_only_when_the_browser_had_it_set_aside() {
+async fn a_payment_is_captured_only_after_the_browser_has_authorized_it() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await.is(201);
@@ -125,7 +125,7 @@ async fn money_is_captured_only_when_the_browser_had_it_set_aside() {
 
 /// Stripe replays a failure for the same key, so only a look-up tells what happened.
 #[tokio::test]
-async fn stored_500_resolved_by_lookup() {
+async fn a_capture_with_a_failed_or_lost_response_is_resolved_by_a_lookup() {
     for level in LEVELS {
         for fault in [Fault::FailAfter, Fault::DropAfter, Fault::Malformed] {
             let (site, stripe) = start(level).await;

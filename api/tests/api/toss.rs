@@ -105,7 +105,7 @@ async fn an_order_is_paid_with_toss_and_refunded() {
 }
 
 #[tokio::test]
-async fn toss_amount_checked_before_fence() {
+async fn a_wrong_amount_or_order_id_is_refused_before_toss_is_called() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -150,7 +150,7 @@ async fn a_declined_card_can_be_replaced() {
 
 /// Whatever happens to the reply, the buyer pays once and learns it.
 #[tokio::test]
-async fn started_then_silent_is_looked_up() {
+async fn a_confirmation_with_a_failed_or_lost_response_is_resolved_by_a_lookup() {
     for level in LEVELS {
         for fault in [Fault::DropAfter, Fault::FailAfter, Fault::Malformed] {
             let (site, toss) = start(level).await;
@@ -184,7 +184,7 @@ async fn a_call_that_got_lost_is_repeated() {
 
 /// A customer sends the payment key of somebody else, and the refusal gets lost.
 #[tokio::test]
-async fn another_customers_payment_pays_for_nothing() {
+async fn another_customers_payment_key_cannot_pay_for_an_order() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let sale = site.sale(3, 1).await;
@@ -229,7 +229,7 @@ async fn a_retried_call_keeps_its_provider_key() {
 
 /// A declined card says nothing about the provider: others can still pay.
 #[tokio::test]
-async fn refusal_never_trips_breaker() {
+async fn declined_cards_do_not_trip_the_circuit_breaker() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let sale = site.sale(10, 10).await;
@@ -250,7 +250,7 @@ async fn refusal_never_trips_breaker() {
 }
 
 #[tokio::test]
-async fn money_in_another_amount_goes_back() {
+async fn a_capture_of_the_wrong_amount_is_refunded() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let order = order(&site).await;
@@ -281,7 +281,7 @@ async fn refund_survives_failures() {
 
 /// Toss does not sign its callbacks: they only have it asked.
 #[tokio::test]
-async fn callbacks_of_toss_are_hints() {
+async fn an_unsigned_toss_callback_only_triggers_a_lookup() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -311,7 +311,7 @@ async fn callbacks_of_toss_are_hints() {
 
 /// Toss answers when the order has expired.
 #[tokio::test]
-async fn money_that_arrives_late_goes_back() {
+async fn a_capture_after_the_order_expired_is_refunded() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -333,7 +333,7 @@ async fn money_that_arrives_late_goes_back() {
 }
 
 #[tokio::test]
-async fn a_secret_key_that_powershell_saved_arrives_clean() {
+async fn a_secret_key_saved_as_utf16_by_powershell_is_accepted() {
     let toss = Provider::toss().await;
     let options = toss.options();
     let saved = "\u{feff}test_sk_1 \r\n\r\n".encode_utf16().flat_map(u16::to_le_bytes);

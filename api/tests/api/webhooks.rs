@@ -231,7 +231,7 @@ async fn events_come_in_order_signed_and_only_those_that_are_wanted() {
 }
 
 #[tokio::test]
-async fn a_broken_endpoint_is_tried_again_and_holds_up_nobody() {
+async fn a_failing_endpoint_is_retried_without_delaying_other_webhooks() {
     let site = Site::start_with(options()).await;
     let sale = site.sale(9, 1).await;
     let wanted = ["order.created"];
@@ -325,7 +325,7 @@ async fn an_event_that_was_sent_and_not_recorded_comes_again_with_the_same_id() 
 }
 
 #[tokio::test]
-async fn two_secrets_sign_while_one_is_replaced_and_none_is_written_down() {
+async fn both_secrets_sign_during_a_rotation_and_none_is_stored_in_plain_text() {
     let site = Site::start_with(options()).await;
     let receiver = Receiver::start("200 OK").await;
     let hook = create(&site, &receiver.url(), &[]).await;
@@ -373,7 +373,7 @@ async fn two_secrets_sign_while_one_is_replaced_and_none_is_written_down() {
 }
 
 #[tokio::test]
-async fn events_are_sent_again_and_a_gap_is_told() {
+async fn events_can_be_replayed_and_expired_ones_are_reported_as_missed() {
     let site = Site::start_with(options()).await;
     let sale = site.sale(9, 1).await;
     let receiver = Receiver::start("200 OK").await;
@@ -426,7 +426,7 @@ async fn events_are_sent_again_and_a_gap_is_told() {
 }
 
 #[tokio::test]
-async fn private_addresses_and_redirects_lead_nowhere() {
+async fn private_addresses_are_refused_and_redirects_are_not_followed() {
     // Names are judged when they are resolved, and loopback is not allowed here.
     let site = Site::start().await;
     let receiver = Receiver::start("200 OK").await;

@@ -38,7 +38,7 @@ fn is_gone(reply: &Reply) {
 }
 
 #[tokio::test]
-async fn an_item_has_the_documented_shape_and_the_price_of_now() {
+async fn an_item_has_the_documented_shape_and_the_current_price() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let price = json!({ "amount": 900, "currency": "KRW" });
@@ -218,7 +218,7 @@ async fn every_route_needs_a_token_and_shows_only_the_callers_list() {
 }
 
 #[tokio::test]
-async fn disclosure_holds_on_the_wishlist_too() {
+async fn the_wishlist_omits_the_stock_count_of_a_sale_that_hides_it() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let sale = site.sale_of(&product, json!({ "units": 2, "disclosure": "hidden" })).await;
@@ -328,7 +328,7 @@ async fn an_order_of_the_list_goes_to_its_address() {
 }
 
 #[tokio::test]
-async fn a_list_is_bounded_and_so_is_its_order() {
+async fn a_wishlist_holds_at_most_100_items_and_cannot_be_ordered_with_more_than_20() {
     let site = Site::start().await;
     for at in 0..101 {
         let product = site.product(&format!("p{at}"), 1).await;

@@ -212,7 +212,7 @@ mod tests {
 
     /// A whole new chain fits together, but not with what was logged before.
     #[test]
-    fn a_rewritten_log_does_not_have_the_head_that_was_logged() {
+    fn a_rewritten_log_fails_verification_against_an_earlier_head_hash() {
         let entries = log(4);
         let mut others = log(3);
         let head = |at: usize| {

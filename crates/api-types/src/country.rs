@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_code_is_found_as_it_is_written() {
+    fn country_codes_are_sorted_and_round_trip_through_text() {
         assert!(CODES.is_sorted_by(|one, next| one < next));
         for code in CODES {
             assert_eq!(code.parse::<Country>().map(Country::code), Ok(code));
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_name_countries_once_and_layouts_have_every_field() {
+    fn country_tables_list_each_country_once_and_address_layouts_have_every_field() {
         let with_layout = LAYOUTS.map(|(_, codes)| codes).join(" ");
         for list in [WITH_POSTCODE, WITH_REGION, WITHOUT_CITY, &with_layout] {
             let listed = Country::all().filter(|country| country.is_in(list));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn forms_require_what_the_country_does() {
+    fn required_address_fields_depend_on_the_country() {
         for (code, postcode, region, city) in [
             ("DE", true, false, true),
             ("US", true, true, true),

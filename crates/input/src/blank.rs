@@ -65,13 +65,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blanks_of_every_kind_go_from_the_ends_only() {
+    fn whitespace_and_invisible_characters_are_trimmed_from_the_ends_only() {
         assert_eq!(trim("\u{feff}\u{a0}\u{202a} a\u{200b} b\u{3000}\u{202c}\r\n"), "a\u{200b} b");
         assert_eq!((filled("\u{200b} \u{3164}"), filled(" a ")), (None, Some("a")));
     }
 
     #[test]
-    fn folding_makes_no_digit_of_what_is_none() {
+    fn folding_converts_unicode_digits_to_ascii_but_not_superscripts_or_fractions() {
         assert_eq!(fold(" ￦１２，０\u{200b}００\u{202f}Ａ\u{2013}٣ "), "₩12,000 A-3");
         assert_eq!(fold("10²\t½①"), "10²\t½①");
     }

@@ -86,7 +86,7 @@ mod tests {
     const ID: &str = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA";
 
     #[test]
-    fn every_spelling_of_an_id_becomes_one() {
+    fn pasted_ids_are_normalized_to_one_canonical_form() {
         assert!(matches!(id(ID), Cow::Borrowed(ID)));
         for pasted in [
             ID.to_lowercase(),

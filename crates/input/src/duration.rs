@@ -149,7 +149,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_read_is_whole_milliseconds(text in "([0-9.,]{0,45} ?(ms|s|m|h|d|w|\\PC)){0,3}") {
+        fn a_parsed_duration_is_always_a_whole_number_of_milliseconds(text in "([0-9.,]{0,45} ?(ms|s|m|h|d|w|\\PC)){0,3}") {
             prop_assert_eq!(read(&text).unwrap_or_default().subsec_nanos() % 1_000_000, 0);
         }
     }

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn other_numbers_settle_what_a_separator_before_three_digits_means() {
+    fn the_decimal_mark_inferred_from_other_numbers_resolves_an_ambiguous_separator() {
         for (text, mark) in [
             ("0.000", Some('.')),
             ("12,50 €", Some(',')),

@@ -68,7 +68,7 @@ fn a_photo_gets_three_sizes_within_their_limits() {
 }
 
 #[test]
-fn a_detailed_photo_loses_few_more_pixels_than_it_must() {
+fn a_detailed_photo_is_scaled_down_little_more_than_its_byte_limit_requires() {
     let block = |x: u32, y: u32| {
         let [red, green, blue, _] =
             (x / 3 * 997 + y / 3).wrapping_pow(3).wrapping_mul(2_654_435_761).to_be_bytes();
@@ -214,7 +214,7 @@ fn jpeg_declaring(
 }
 
 #[test]
-fn the_limit_counts_what_each_kind_of_jpeg_needs() {
+fn the_memory_limit_accounts_for_each_kind_of_jpeg_encoding() {
     let fits = |width, height, prepare| check_size(&jpeg_declaring(width, height, prepare)).is_ok();
     assert!(fits(10_000, 10_000, |_| ()));
     assert!(fits(8000, 6000, |it| it.set_progressive(true)));

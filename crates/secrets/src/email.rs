@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mailbox_has_no_tag_and_only_at_gmail_no_dots() {
+    fn a_mailbox_drops_the_plus_tag_and_drops_dots_only_for_gmail() {
         for (typed, mailbox) in [
             ("Ann.Lee+a+b.c@GoogleMail.com", "annlee@gmail.com"),
             ("a.n.n.lee+@gmail.com", "annlee@gmail.com"),
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_with_misplaced_dots_only_finds_an_account() {
+    fn an_address_with_misplaced_dots_is_accepted_only_for_account_lookup() {
         for typed in [".ann@example.com", "ann.@example.com", "a..nn@example.com"] {
             assert_eq!(refused(typed), "invalid", "{typed}");
             assert_eq!(EmailAddress::for_lookup(typed).unwrap().as_str(), typed);

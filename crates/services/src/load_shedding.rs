@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_winner_passes_purchases_which_keep_their_order_and_pass_watchers() {
+    async fn winners_are_served_before_purchases_and_purchases_in_order_before_watchers() {
         let shedder = Arc::new(LoadShedder::default());
         let served = Arc::new(Mutex::new(Vec::new()));
         (0..500).for_each(|_| shedder.count());
@@ -287,7 +287,7 @@ mod tests {
 
     /// Story: 64 readers of a node that had nothing else to do were refused in turn.
     #[test]
-    fn readers_are_not_refused_once_everybody_else_has_left() {
+    fn reads_are_not_shed_once_higher_priority_traffic_has_stopped() {
         let shedder = LoadShedder::default();
         shedder.give_way();
         for _ in 0..GIVE_WAY_PERIODS {

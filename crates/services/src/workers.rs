@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_worker_that_returns_or_panics_is_named() {
+    async fn a_worker_that_returns_or_panics_is_reported_by_name() {
         let mut workers = Workers::default();
         workers.spawn("steady", pending());
         workers.spawn("returns", async {});

@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_successor_replaces_neither_a_newer_one_nor_a_logout() {
+    fn a_late_token_refresh_overwrites_neither_a_newer_session_nor_a_logout() {
         let dir = tempfile::tempdir().unwrap();
         let file = file_in(&dir);
         file.put(HERE, session(1)).unwrap();
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_named_and_not_overwritten() {
+    fn a_damaged_session_file_is_reported_and_not_overwritten() {
         let dir = tempfile::tempdir().unwrap();
         let file = SessionFile(dir.path().join("session.json"));
         std::fs::write(file.path(), "{").unwrap();

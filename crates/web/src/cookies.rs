@@ -287,7 +287,7 @@ mod tests {
 
     /// Story: a sibling site can set a cookie for the whole domain, but not a `__Host-` cookie.
     #[test]
-    fn a_site_with_a_name_takes_only_cookies_of_its_own() {
+    fn a_site_on_a_domain_name_accepts_only_host_prefixed_cookies() {
         let both = "fc_at=planted; __Host-fc_at=own; __Host-fc_rt=r";
         assert_eq!(sent("shop.example", both).access.as_deref(), Some("own"));
         assert_eq!(sent("shop.example", "fc_at=planted").access, None);

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pointer_names_one_input() {
+    fn a_json_pointer_maps_to_the_name_of_a_form_input() {
         for (pointer, input) in [
             ("/address/phone", "phone"),
             ("/address", "address"),

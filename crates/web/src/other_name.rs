@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_a_buyer_has_begun_stays_under_the_old_name() {
+    fn only_requests_of_a_flow_in_progress_are_still_served_on_the_old_domain() {
         let session = [("cookie", "__Host-fc_rt=a")];
         let script = [("sec-fetch-site", "same-origin"), ("sec-fetch-dest", "empty")];
         for (method, path, headers, expected) in [

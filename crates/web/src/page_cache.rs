@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn after_a_second_one_visitor_makes_the_page_anew_and_the_others_get_the_old_one() {
+    async fn after_the_ttl_one_visitor_renders_the_page_while_the_others_get_the_stale_copy() {
         let recent = PageCache::default();
         let page = Content::from("page");
         recent.put(key(0), page.clone());
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_flood_of_addresses_gets_few_pages_made() {
+    async fn under_load_at_most_50_pages_are_rendered_per_second() {
         let recent = PageCache::default();
         for _second in 0..2 {
             assert_eq!((0..1000).filter(|_| recent.may_fill_under_load()).count(), 50);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn there_are_not_too_many() {
+    async fn a_full_cache_accepts_no_new_page_until_old_ones_expire() {
         let recent = PageCache::default();
         let page = Content::from("page");
         for n in 0..=PAGES_MAX {

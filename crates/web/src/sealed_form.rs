@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_opens_for_ten_minutes() {
+    fn a_sealed_form_expires_after_ten_minutes() {
         let form = Form::from([("password".to_owned(), " \"비밀\" & more ".to_owned())]);
         let plain = serde_json::to_vec(&(1000 + LIFE_SECONDS, &form)).unwrap();
         assert_eq!(unexpired(&plain, 1599), Some(form));

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_of_a_run_draw_apart() {
+    fn different_seeds_or_streams_give_different_random_numbers() {
         assert_ne!(Rng::of(7, 1).draw(), Rng::of(7, 2).draw());
         assert_ne!(Rng::of(7, 1).draw(), Rng::of(8, 1).draw());
     }

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_port_is_before_and_a_cut_answer_is_after_the_first_byte() {
+    fn a_closed_port_fails_before_the_first_byte_and_a_truncated_response_after_it() {
         let (address, served) = answer_once(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{");
         let mut client = HttpClient::new(Duration::from_secs(5));
         let request = Request::get("/v1/time", "");

@@ -230,7 +230,7 @@ mod tests {
     /// Story: with two networks and eight nemeses, `partition` always ran over proxies and `link`
     /// always over namespaces.
     #[test]
-    fn every_nemesis_meets_every_alternative() {
+    fn every_nemesis_runs_with_every_set_of_alternate_arguments() {
         let networks = ["proxy", "netns"];
         let alternate = networks.map(|network| format!("--network {network}")).into();
         let grid = Grid { times: 1, alternate, ..grid() };
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_run_speaks_for_the_matrix_and_failures_are_counted() {
+    fn the_matrix_takes_the_verdict_of_its_worst_run_and_counts_failures() {
         let ran = |verdict| FinishedRun {
             verdict,
             dir: None,

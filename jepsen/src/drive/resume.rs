@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_there_when_the_nodes_were_stopped_is_there_when_they_start() {
+    fn a_resumed_run_detects_a_lower_revision_or_a_changed_state_hash() {
         let old = tempfile::tempdir().unwrap();
         let stopped = r#"[{"node": "n1", "revision": 40, "stored": "ab"},
                           {"node": "n2", "revision": 39, "stored": "aa"}]"#;

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_segment_goes_on_with_the_data_of_the_last() {
+    fn a_segment_resumes_from_the_data_of_the_previous_one() {
         let soak = Soak {
             segments: 2,
             seconds: 60,
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn segments_that_were_not_run_are_not_true() {
+    fn the_soak_verdict_is_unknown_until_every_segment_has_run() {
         let ran = FinishedRun {
             verdict: RunVerdict::True,
             dir: None,

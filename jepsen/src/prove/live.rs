@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_false_of_the_named_checker_counts() {
+    fn a_bug_counts_as_caught_only_if_the_expected_checker_returns_false() {
         let both = [("once", Verdict::Unknown, "a"), ("witness", Verdict::False, "b")];
         let judged = judgement(Verdict::False, &both);
         let at = Some(Duration::from_secs(7));
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_nemesis_is_unmasked_over_its_faults_alone() {
+    fn a_no_op_nemesis_counts_as_caught_only_if_coverage_reports_ineffective_faults() {
         let none = "faults that took effect: 0, of 6";
         let over = |note| judgement(Verdict::Unknown, &[("coverage", Verdict::Unknown, note)]);
         let claimed = [Event::default()];

@@ -479,7 +479,7 @@ mod tests {
     }
 
     #[test]
-    fn one_missed_bug_makes_the_whole_false_and_one_not_run_unknown() {
+    fn the_overall_verdict_is_false_if_a_bug_is_missed_and_unknown_if_one_is_not_run() {
         let row = ROWS[0];
         let caught = || (row, Outcome::Caught(Duration::ZERO, String::new()));
         let not_run = || Outcome::NotRun(String::new());
@@ -493,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn binaries_are_found_in_what_cargo_says() {
+    fn binary_paths_are_parsed_from_cargos_json_output() {
         let line = json!({
             "reason": "compiler-artifact",
             "manifest_path": "/x/domain/Cargo.toml",
@@ -507,13 +507,13 @@ mod tests {
     }
 
     #[test]
-    fn work_side_by_side_is_answered_in_order() {
+    fn parallel_work_returns_its_results_in_input_order() {
         let items: Vec<u32> = (0..100).collect();
         assert_eq!(side_by_side(&items, |item| item * 2), (0..200).step_by(2).collect::<Vec<_>>());
     }
 
     #[test]
-    fn tests_are_of_the_two_lower_layers() {
+    fn only_rows_of_layers_l1_and_l2_are_cargo_tests() {
         for row in ROWS {
             assert_eq!(is_test(row), matches!(row.layer, Layer::L1 | Layer::L2), "{row:?}");
         }

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_named_check_in_the_last_line_counts() {
+    fn a_simulation_catches_a_bug_only_if_its_last_line_reports_an_expected_check() {
         let said = |last: &str| format!("seed 7 FAILED, digest 0: x\n\nfiles: y\n{last}\n");
         let hash = said("violation: hash: n1 differs");
         assert_eq!(

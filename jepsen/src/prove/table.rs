@@ -220,9 +220,15 @@ pub const ROWS: &[Row] = &[
         "domain_rules::nothing_is_decided_while_more_is_due_than_one_entry_can_settle",
     ),
     rule("settle_twice", "pitfalls::repeated_report_changes_nothing"),
-    rule("fence_ignored", "payments::fence_refuses_after_pay_by"),
-    services("new_key_on_retry", "payment::worker::tests::effect_retry_keeps_provider_key"),
-    services("deposed_leader_acts", "payment::worker::tests::deposed_runner_cannot_start"),
+    rule("fence_ignored", "payments::a_payment_cannot_begin_after_pay_by"),
+    services(
+        "new_key_on_retry",
+        "payment::worker::tests::asking_the_provider_again_about_a_paid_order_does_not_charge_twice",
+    ),
+    services(
+        "deposed_leader_acts",
+        "payment::worker::tests::a_deposed_leader_does_not_call_the_provider",
+    ),
     rule("waiter_overtaken", "waitlist::whoever_joined_first_is_served_first"),
     rule("promotion_unchecked", "waitlist::promotion_rechecks_everything"),
     rule("event_before_order", "pitfalls::event_never_precedes_its_order"),
@@ -234,17 +240,20 @@ pub const ROWS: &[Row] = &[
     rule("call_off_skips_shipped_orders", "records::a_call_off_reaches_every_paid_unit"),
     rule(
         "withdrawn_units_overlooked",
-        "draw_report_histories::the_outcome_equals_a_recount_and_shows_each_unit_that_goes_past_an_entrant",
+        "draw_report_histories::the_report_equals_a_recount_and_shows_every_unit_that_bypasses_an_entrant",
     ),
     rule(
         "item_changed_in_silence",
-        "changed_drop::everybody_is_told_whatever_staff_change_in_a_drop",
+        "changed_drop::affected_buyers_are_notified_of_every_staff_change_to_a_drop",
     ),
     rule(
         "other_total_pays",
         "other_shop_edits::an_order_paid_in_the_other_shop_is_sold_or_under_review",
     ),
-    rule("limit_changed_in_silence", "properties::nothing_changes_for_a_buyer_in_silence"),
+    rule(
+        "limit_changed_in_silence",
+        "properties::a_buyer_is_notified_of_every_change_that_affects_them",
+    ),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),
     live("draw_drops_entry", "draw", "kill", "draw"),
@@ -253,10 +262,13 @@ pub const ROWS: &[Row] = &[
     live("removed_winner_unpaid", "draw", "kill", "draw"),
     disk("page_verified_once", "damage::a_page_that_changes_after_it_was_verified_is_never_read"),
     disk("scrub_reads_nothing", "damage::a_scrub_finds_damage_that_nobody_reads"),
-    disk("lost_file_unnoticed", "damage::a_lost_file_is_noticed_even_if_it_is_written_first"),
+    disk(
+        "lost_file_unnoticed",
+        "damage::a_deleted_or_replaced_file_is_detected_even_after_a_further_append",
+    ),
     disk(
         "snapshot_sent_unchecked",
-        "damage::rows_that_do_not_match_the_state_hash_end_no_snapshot",
+        "damage::a_snapshot_fails_if_its_rows_do_not_match_the_state_hash",
     ),
     disk("rule_assertion_fails", "damage::an_order_of_any_size_is_decided"),
     nodes(
@@ -264,13 +276,21 @@ pub const ROWS: &[Row] = &[
         "firstcome_raft",
         "network::tests::a_damaged_snapshot_is_discarded",
     ),
-    nodes("rollback_unnoticed", "raft", "forgetting::a_node_that_was_set_back_does_not_vote"),
+    nodes(
+        "rollback_unnoticed",
+        "raft",
+        "forgetting::a_node_whose_disk_was_rolled_back_does_not_vote",
+    ),
     nodes(
         "lost_entries_unnoticed",
         "raft",
         "forgetting::a_follower_without_its_acknowledged_entries_stops",
     ),
-    nodes("conflict_unnoticed", "raft", "forgetting::the_only_true_copy_is_not_overwritten"),
+    nodes(
+        "conflict_unnoticed",
+        "raft",
+        "forgetting::the_only_node_with_entries_that_the_others_lost_is_not_overwritten",
+    ),
     nodes("later_backup_ignored", "raft", "forgetting::a_lone_node_behind_its_backup_stays_closed"),
     nodes("silent_founder_is_empty", "raft", "forming::empty_founders_wait_for_one_that_is_silent"),
     nodes(
@@ -302,10 +322,13 @@ pub const ROWS: &[Row] = &[
         catcher: Catcher::Test {
             package: "storage",
             target: "firstcome_storage",
-            name: "recovery::log_archive::tests::files_beyond_the_start_of_a_greater_writer_are_not_read",
+            name: "recovery::log_archive::tests::a_later_writer_supersedes_an_earlier_writers_files_from_its_first_revision_on",
         },
     },
-    rule("backlog_frees_units", "link_closing::our_own_backlog_frees_no_unit"),
+    rule(
+        "backlog_frees_units",
+        "link_closing::the_timeout_for_closing_a_link_starts_at_the_first_attempt_not_while_it_is_queued",
+    ),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),
 ];

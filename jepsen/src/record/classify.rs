@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_asks_about_accounts_may_be_refused_for_who_they_are() {
+    fn authentication_refusals_are_valid_only_for_account_operations() {
         let class = |is_account, status, code: &str| {
             let body = json!({"code": code, "executed": "no"});
             classify(true, is_account, Ok(&response(status, &[("x-revision", "7")], body)))
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_judged_by_the_first_byte() {
+    fn an_unanswered_write_failed_if_nothing_was_sent_and_is_indeterminate_otherwise() {
         let before = Lost::BeforeFirstByte("refused".into());
         let after = Lost::AfterFirstByte("reset".into());
         assert!(matches!(classify(true, false, Err(&before)), Class::Fail(_)));

@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_codes_are_the_documented_ones_of_these_statuses() {
+    fn the_known_error_codes_match_the_error_reference_for_their_statuses() {
         let page = include_str!("../../../docs/reference/errors.md");
         let mut status = 0;
         let mut documented = BTreeSet::new();

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_of_line_has_its_map() {
+    fn every_kind_of_history_line_converts_to_an_edn_map() {
         check(
             r#"{"i":1,"t":5,"p":7,"type":"invoke","f":"order","pool":"sal_3","key":"k-9","value":{"customer":"u","qty":1},"node":"n2"}"#,
             r#"{:index 1, :time 5, :process 7, :type :invoke, :f :order, :value {:customer "u" :qty 1}, :pool "sal_3", :key "k-9", :node "n2"}"#,

@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn written_lines_read_back_paired() {
+    fn an_invocation_and_its_completion_are_read_back_as_one_attempt() {
         let mut text = Vec::new();
         write_header(&mut text, "r").unwrap();
         let mut event = Event {

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bug_is_found_in_a_long_line_and_is_no_word_within_another() {
+    fn the_bug_marker_is_found_in_long_lines_but_not_inside_the_word_debug() {
         let dir = tempfile::tempdir().unwrap();
         let padding = "x".repeat(2 * SHOWN_CHARS);
         let log = format!(

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_has_the_digest_everybody_knows() {
+    fn the_sha256_of_a_file_matches_the_standard_test_vector() {
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(file.path(), "abc").unwrap();
         let digest = sha256(file.path()).unwrap();

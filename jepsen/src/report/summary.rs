@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn a_right_run_is_said_to_show_what_was_asked() {
+    fn the_summary_of_a_passing_run_claims_only_what_was_checked() {
         let said =
             |checkers: &[&str]| sentence(&evidence(), &judged(Verdict::True, checkers), None);
         assert!(said(&["witness"]).contains("through 1 faults of `chaos`"));
@@ -424,14 +424,14 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_is_what_was_planned_and_done() {
+    fn only_faults_that_were_planned_and_injected_are_counted() {
         let counted = faults(&evidence());
         let expected = [("clock advance", (1, 1)), ("kill one", (1, 1))];
         assert_eq!(counted, expected.map(|(kind, count)| (kind.to_owned(), count)).into());
     }
 
     #[test]
-    fn what_did_not_happen_was_not_tested() {
+    fn the_summary_lists_scenarios_that_did_not_occur_as_not_tested() {
         let mut judgement = judged(Verdict::True, &["coverage"]);
         judgement.findings[0].note("kinds of faults without effect: failpoint");
         let list = not_tested(&evidence(), &judgement).concat();

@@ -68,7 +68,7 @@ fn a_nemesis_that_did_nothing_leaves_the_run_unknown() {
 }
 
 #[test]
-fn a_node_that_lies_about_executed_is_caught() {
+fn a_write_that_took_effect_despite_executed_no_is_caught() {
     let place = recorded("invalid/once/fail_took_effect");
     let found = finding(&place, "once");
     assert_eq!(found.verdict, Verdict::False);
@@ -77,7 +77,7 @@ fn a_node_that_lies_about_executed_is_caught() {
 }
 
 #[test]
-fn the_second_opinion_tells_a_wrong_label_from_a_wrong_result() {
+fn the_wgl_checker_distinguishes_a_wrong_revision_from_a_wrong_result() {
     let label = recorded("invalid/witness/two_writes_at_one_revision");
     assert_eq!(finding(&label, "witness").verdict, Verdict::False);
     let second = finding(&label, "wgl");
@@ -90,7 +90,7 @@ fn the_second_opinion_tells_a_wrong_label_from_a_wrong_result() {
 }
 
 #[test]
-fn units_that_come_back_without_a_request_are_not_searched() {
+fn the_wgl_checker_skips_a_history_in_which_holds_expire_without_a_request() {
     let place = recorded("valid/expired_in_the_entry_of_the_next_order");
     let found = finding(&place, "wgl");
     assert_eq!((found.verdict, found.checked), (Verdict::Unknown, 0), "{found:?}");
@@ -117,7 +117,7 @@ fn a_report_names_the_verdict_and_the_first_error_without_the_network() {
 }
 
 #[test]
-fn what_a_client_wrote_cannot_break_out_of_a_report() {
+fn client_text_is_html_escaped_in_the_report() {
     let spoil = |history: String| history.replace("usr_b", "<script>x</script>");
     let dir = copied("invalid/witness/stale_read", spoil);
     jepsen(&["check", &dir.path().to_string_lossy()]);

@@ -355,7 +355,7 @@ fn accounts_in_a_correct_shop_are_judged_true() {
 }
 
 #[test]
-fn one_seed_rehearses_one_history() {
+fn the_same_seed_produces_the_same_history() {
     for kind in [Kind::OrdersOnce, Kind::Accounts] {
         let run = |seed| rehearse(kind, seed).page;
         assert_eq!(run(5), run(5));
@@ -523,7 +523,7 @@ fn one_falsified_answer_is_found_by_its_checker() {
 }
 
 #[test]
-fn a_client_beyond_the_pinned_ones_roams() {
+fn only_the_first_two_clients_per_node_are_pinned_to_it() {
     assert_eq!(workload::home(0, 3), Some(0));
     assert_eq!(workload::home(5, 3), Some(2));
     assert_eq!(workload::home(6, 3), None);

@@ -232,7 +232,7 @@ fn search_equals_the_checker_of_todc() {
 }
 
 #[test]
-fn a_lost_write_may_come_late_or_never() {
+fn a_write_without_a_response_may_take_effect_late_or_never() {
     assert!(is_linearizable(&[lost_write(1, 0), read(0, 1, 2), read(1, 3, 4)]), "late");
     assert!(is_linearizable(&[lost_write(1, 0), read(0, 1, 2), read(0, 3, 4)]), "never");
     assert!(!is_linearizable(&[lost_write(1, 0), read(1, 1, 2), read(0, 3, 4)]), "taken back");
@@ -240,7 +240,7 @@ fn a_lost_write_may_come_late_or_never() {
 }
 
 #[test]
-fn both_ends_belong_to_an_operation() {
+fn an_operation_called_at_the_instant_another_returns_is_concurrent_with_it() {
     assert!(is_linearizable(&[write(1, 0, 5), read(0, 5, 6)]));
     assert!(!is_linearizable(&[write(1, 0, 5), read(0, 6, 7)]));
 }

@@ -169,7 +169,7 @@ mod tests {
     /// Story: voters told each other the monotonic time. When the clocks of all machines were set
     /// at once, every node saw the others off by the whole step and none was fit to lead.
     #[test]
-    fn clocks_set_together_agree_and_are_followed() {
+    fn a_simultaneous_step_of_all_clocks_is_not_skew_and_is_adopted() {
         let clocks = [0; 3].map(|_| {
             let clock = Clock::new(0, 500);
             Clock { offset_ms: 36_000, ..clock }
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_is_not_followed_until_confirmed() {
+    fn a_wall_clock_jump_is_ignored_until_confirmed() {
         let clock = Clock::new(0, 500);
         let start = Instant::now();
         let wall = clock.wall();
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn the_odd_clock_out_is_unfit_and_a_tie_keeps_the_last_verdict() {
+    fn a_clock_that_disagrees_with_the_majority_is_unfit_and_a_tie_gives_no_verdict() {
         assert_eq!(verdict(&[], 1, 500), Some(true));
         assert_eq!(verdict(&[], 3, 500), None);
         assert_eq!(verdict(&[10, -20], 3, 500), Some(true));

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_counts_while_it_is_under_way_and_as_long_as_asked_after_that() {
+    fn a_key_counts_as_a_repeat_while_in_flight_and_for_the_given_time_afterwards() {
         let in_flight = InFlightKeys::default();
         let scope = ReceiptScope([1; 32]);
         let other = ReceiptScope([2; 32]);

@@ -233,7 +233,7 @@ mod tests {
 
     /// Otherwise each restart and each crash would look like a fault of the network for a moment.
     #[tokio::test(start_paused = true)]
-    async fn a_member_is_heard_only_while_its_contacts_go_on() {
+    async fn a_member_counts_as_heard_only_during_sustained_contact() {
         let links = Links::new(PATIENCE);
         assert_eq!(links.record_blocked(2, PingChannel::Forward), Some(LinkState::Blocked));
         assert_eq!(links.record_pong(2, PingChannel::Control, Duration::ZERO), None);

@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_index_that_stands_still_short_of_its_goal_stalls() {
+    fn an_index_counts_as_stalled_only_while_it_is_behind_its_goal_and_not_advancing() {
         let stall = Stall::default();
         let after = |index, goal| {
             stall.observe(index, goal, Duration::from_secs(1));

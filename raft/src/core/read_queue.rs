@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn only_the_round_after_a_crowd_waits() {
+    async fn a_read_round_is_delayed_only_after_a_round_with_many_readers() {
         let (queue, mut rounds) = ReadQueue::new();
         let arrive = |readers| (0..readers).for_each(|_| drop(queue.wait().now_or_never()));
         for readers in [1, CROWD_MIN - 1, CROWD_MIN] {

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_gives_way_to_the_voter_with_the_longest_log() {
+    fn a_failing_leader_picks_the_voter_with_the_longest_log_as_its_successor() {
         assert_eq!(cluster(&[10, 9]).verdict(false), None);
         assert_eq!(cluster(&[12, 11]).verdict(true), Some((Fault::CutOff, 2)));
         let stalled = cluster(&[9, 10]).commit_stalled();
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_that_has_just_started_beside_a_dead_one_is_no_successor() {
+    fn a_just_restarted_follower_is_not_chosen_as_successor_while_the_other_is_down() {
         let restarted = cluster(&[10, 10]).cut(&[(1, 3)]).with(2, |it| it.links.clear());
         let restarted = restarted.commit_stalled();
         assert_eq!(restarted.verdict(true), None);

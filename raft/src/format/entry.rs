@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_survive_their_bytes() {
+    fn entries_round_trip_through_their_encoding() {
         for entry in [Entry::new(ID, Payload::Blank), command(), membership()] {
             let again = Entry::decode(entry.bytes().clone()).unwrap();
             assert_eq!((again.log_id, &again.payload), (ID, &entry.payload));
@@ -222,7 +222,7 @@ mod tests {
 
     /// Story: they were called damaged (exit code 65), and operators looked for a bad disk.
     #[test]
-    fn entries_of_a_later_release_are_not_called_damaged() {
+    fn entries_of_a_later_release_are_reported_as_newer_not_as_damaged() {
         let mut format = command().bytes().to_vec();
         format[0] = FORMAT + 1;
         let mut kind = command().bytes().to_vec();

@@ -540,7 +540,7 @@ mod tests {
     /// meanwhile, it made the third the only voter and ceased to be one itself (found by
     /// simulation, seed 1627).
     #[test]
-    fn while_voters_change_no_other_change_is_worked_out() {
+    fn a_membership_change_is_rejected_during_joint_consensus() {
         let members = |halves: &[&[u64]]| {
             let halves = halves.iter().map(|half| half.iter().copied().collect()).collect();
             let nodes = BTreeMap::from([1, 2, 3].map(|id| (id, Address::default())));

@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_must_be_left() {
+    fn fault_tolerance_is_the_number_of_voters_that_can_fail_and_leave_a_majority() {
         check(&[&[1, 2, 3]], &[1, 2, 3], 1);
         check(&[&[1, 2, 3]], &[1, 2], 0);
         check(&[&[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5, 6], 2);
@@ -314,7 +314,7 @@ mod tests {
     /// Story: while a third voter joined, a quorum needed both of the old two, and the status said
     /// that one may be lost (found by simulation, seed 1425).
     #[test]
-    fn while_members_change_both_halves_count() {
+    fn fault_tolerance_during_joint_consensus_considers_both_configurations() {
         check(&[&[1, 4], &[1, 4, 5]], &[1, 4, 5], 0);
         check(&[&[1, 2, 3], &[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5], 1);
     }

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn an_append_survives_its_frame() {
+    fn an_append_request_round_trips_through_its_frame() {
         for sent in [append(0, &Bytes::new()), append(3, &Bytes::from_static(b"order"))] {
             let taken = AppendRequest::take(put(&sent).into()).unwrap();
             assert_eq!((taken.vote, taken.prev_log_id), (sent.vote, sent.prev_log_id));
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_of_a_large_frame_are_slices_of_it_and_those_of_a_small_one_do_not_keep_it() {
+    fn entries_share_the_buffer_of_a_large_frame_but_are_copied_from_a_small_one() {
         let large = Bytes::from(put(&append(3, &Bytes::from(vec![7; SLICED_BYTES_MIN]))));
         assert!(is_slice_of(&large, &AppendRequest::take(large.clone()).unwrap()));
         let small = Bytes::from(put(&append(1, &Bytes::from_static(b"order"))));
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn questions_and_answers_survive_their_frames() {
+    fn requests_and_responses_round_trip_through_their_frames() {
         let command = Bytes::from_static(b"\x01order");
         let asked =
             vec![(1, Request::ReadIndex), (9, Request::Propose(command)), (2, Request::Clock)];

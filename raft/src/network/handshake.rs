@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn releases_without_a_common_protocol_name_each_other() {
+    fn the_error_for_incompatible_protocols_names_both_releases() {
         let why = sent(&Handshake::foreign("7.8.9", 9)).into_payload().unwrap_err();
         let own = codec::RELEASE;
         let expected = format!(
@@ -158,7 +158,7 @@ mod tests {
     /// Whatever a later release sends after its name, this release must still be able to read the
     /// name.
     #[test]
-    fn what_another_protocol_says_is_not_read() {
+    fn a_handshake_of_an_unknown_protocol_is_refused_without_parsing_its_payload() {
         let mut body = Vec::new();
         Handshake::<Welcome>::foreign("7.8.9", 9).put(&mut body);
         body.extend_from_slice(b"\xff\xfe something new");

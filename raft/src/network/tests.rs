@@ -90,7 +90,7 @@ async fn talk_first(mut listener: Listener) -> io::Result<()> {
 /// Story: the client read no responses while a frame of requests waited for the socket, and the
 /// server read no requests while responses waited: a busy forward link deadlocked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_asking_end_reads_answers_while_its_questions_wait_for_the_socket() {
+async fn the_client_reads_responses_while_its_requests_are_blocked_on_the_socket() {
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(talk_first(listener));
@@ -223,7 +223,7 @@ async fn send_through_narrow_link(entries: u64, bytes: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_answering_end_reads_questions_while_its_answers_wait_for_the_socket() {
+async fn the_server_reads_requests_while_its_responses_are_blocked_on_the_socket() {
     let folder = tempfile::tempdir().unwrap();
     let address = stub::own_address();
     let options = stub::options(&folder, &address);
@@ -302,7 +302,7 @@ async fn a_first_start_with_a_node_of_another_protocol_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_caller_of_another_protocol_is_told_so_and_a_majority_of_them_ends_the_node() {
+async fn an_incompatible_peer_is_refused_and_an_incompatible_majority_stops_the_node() {
     let folder = tempfile::tempdir().unwrap();
     let address = stub::own_address();
     let options = stub::options(&folder, &address);
@@ -352,7 +352,7 @@ async fn meet(from: &PeerKeys, to: &PeerKeys) -> io::Result<()> {
 }
 
 #[tokio::test]
-async fn nodes_that_share_a_version_of_the_master_key_meet() {
+async fn nodes_that_share_a_master_key_version_can_connect() {
     for (from, to) in [(&[1][..], &[1][..]), (&[1, 2], &[1]), (&[1], &[1, 2]), (&[1, 2], &[2, 3])] {
         let met = meet(&versions(from, false), &versions(to, false)).await;
         assert!(met.is_ok(), "{from:?} to {to:?}: {met:?}");
@@ -360,7 +360,7 @@ async fn nodes_that_share_a_version_of_the_master_key_meet() {
 }
 
 #[tokio::test]
-async fn nodes_with_different_master_keys_are_strangers_and_say_why() {
+async fn nodes_with_different_master_keys_cannot_connect_and_the_error_says_why() {
     let why = async |from: PeerKeys, to: PeerKeys| {
         let error = meet(&from, &to).await.unwrap_err();
         let Some(Incompatibility::Key(why)) = Incompatibility::of(&error) else {

@@ -49,7 +49,7 @@ async fn decides(node: &Node) {
 
 /// Story: the watch returned when Raft's channel closed, and a process without Raft lived on.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn raft_that_stops_by_itself_ends_the_node_with_70() {
+async fn the_node_exits_with_70_if_raft_stops_unexpectedly() {
     let (_folder, node) = alone().await;
     decides(&node).await;
     node.core.raft.shutdown().await.unwrap();
@@ -60,7 +60,7 @@ async fn raft_that_stops_by_itself_ends_the_node_with_70() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn raft_that_is_stopped_in_order_is_no_failure() {
+async fn a_graceful_shutdown_is_not_reported_as_a_failure() {
     let (_folder, node) = alone().await;
     decides(&node).await;
     node.shutdown().await;
@@ -71,7 +71,7 @@ async fn raft_that_is_stopped_in_order_is_no_failure() {
 /// Story: a peer's forwarded bytes entered the log unchecked, and every node that applied them
 /// stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_no_command_does_not_get_into_the_log() {
+async fn forwarded_bytes_that_are_not_a_valid_command_never_enter_the_log() {
     let (_folder, node) = alone().await;
     decides(&node).await;
     let (tell, told) = tokio::sync::oneshot::channel();
@@ -98,7 +98,7 @@ async fn a_row_of_raft_that_cannot_be_read_ends_the_node() {
 /// Story: openraft reads what the snapshot mark names before it is up, and a disk that failed then
 /// was called a bug (70) (found by simulation, seed 1234).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_disk_that_fails_while_a_node_starts_is_no_bug() {
+async fn a_disk_failure_during_startup_is_reported_as_an_io_error_not_a_bug() {
     let disk = SimDisk::new();
     let options = |disk: &SimDisk| {
         let mut options = Options::new("n1", "/data".into());
@@ -191,7 +191,7 @@ async fn with_idle_voter_and(
 
 /// Story: if the caller went away, nobody gave up the transfer, and no more writes were accepted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_transfer_that_nobody_takes_and_nobody_waits_for_does_not_stop_the_leader() {
+async fn writes_resume_after_an_ignored_leadership_transfer_whose_caller_has_gone() {
     let told = Arc::<Notify>::default();
     let (_folder, node, idle) = with_idle_voter(Arc::clone(&told)).await;
     tokio::select! {
@@ -244,7 +244,7 @@ impl Application for SoldOut {
 /// Story: on an overloaded node, the confirmed rows were too old by the time that a loser's task ran again.
 /// Thousands of losers then went into the log, and got 503 or 504.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_slow_node_still_answers_early() {
+async fn a_slow_node_still_refuses_sold_out_orders_without_using_the_log() {
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;
@@ -262,7 +262,7 @@ async fn a_slow_node_still_answers_early() {
 /// Story: a buyer whose connection broke asked again with the same key, and was told "sold out"
 /// while the first copy was on its way to the last unit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
+async fn a_retry_is_not_refused_early_while_the_first_attempt_is_in_flight() {
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;
@@ -292,7 +292,7 @@ async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
 
 /// No writes are taken during a transfer, so one whose target accepts and does nothing has to end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_transfer_that_nobody_takes_does_not_stop_the_leader() {
+async fn writes_resume_after_a_leadership_transfer_that_the_target_ignores() {
     let (_folder, node, idle) = with_idle_voter(Arc::default()).await;
     let failure = node.transfer_leader(Some(2)).await.unwrap_err();
     assert!(
@@ -311,7 +311,7 @@ async fn a_transfer_that_nobody_takes_does_not_stop_the_leader() {
 /// membership then, it retried in a busy loop that blocked its thread (found by simulation, short
 /// seed 14).
 #[tokio::test]
-async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
+async fn a_membership_change_does_not_busy_loop_while_the_leaders_address_is_unknown() {
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
     // It was made a member, and has no log yet.
@@ -342,7 +342,7 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
 /// quorum still needed the old voters (found by simulation, short seed 43). Here the caller of the
 /// first step is gone, so nobody requests the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
+async fn a_voter_change_abandoned_in_joint_consensus_is_completed() {
     let folder = tempfile::tempdir().unwrap();
     let options = stub::options(&folder, &stub::own_address());
     let node = Node::start(options, Idle).await.unwrap();

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn whoever_waits_is_woken_by_its_own_index() {
+    async fn a_waiter_is_woken_only_when_its_index_is_applied() {
         let applied = Arc::new(AppliedIndex::default());
         applied.advance(5);
         applied.reached(5).await;
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_counts_from_the_call_and_not_from_the_first_poll() {
+    fn the_advanced_future_sees_an_advance_that_precedes_its_first_poll() {
         let applied = AppliedIndex::default();
         let before = applied.advanced();
         applied.advance(1);
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_gives_up_leaves_nothing_behind() {
+    async fn a_waiter_that_times_out_is_unregistered() {
         let applied = AppliedIndex::default();
         let waited = tokio::time::timeout(Duration::from_millis(1), applied.reached(1)).await;
         assert!(waited.is_err());

@@ -248,7 +248,7 @@ mod tests {
 
     /// Story: after a downgrade, the log of the newer release was called damaged (65).
     #[tokio::test]
-    async fn an_entry_of_a_later_release_does_not_belong_here() {
+    async fn an_entry_of_a_later_release_is_reported_as_incompatible_not_as_damaged() {
         let (code, why) = ends_with(b"\xff none").await;
         assert_eq!(code, exit::IDENTITY, "{why}");
         assert!(why.contains("format 255") && why.contains(codec::RELEASE), "{why}");

@@ -30,7 +30,7 @@ async fn refused_early(cluster: &Cluster, at: usize, buyer: &mut u128) {
 
 /// A node that has lost the majority cannot confirm that its rows are current.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_without_a_majority_refuses_nobody_early() {
+async fn a_node_without_a_quorum_returns_no_quorum_instead_of_an_early_refusal() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1).await;
     insist(&cluster.node(0), order(1)).await;
@@ -49,7 +49,7 @@ async fn a_node_without_a_majority_refuses_nobody_early() {
 
 /// Story: a stranger could have 20 invented ids per order written to the log of every node.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_does_not_exist_is_not_ordered_through_the_log() {
+async fn an_order_for_an_unknown_sale_is_refused_without_a_log_entry() {
     let cluster = Cluster::start(3, |_| ()).await;
     for at in 0..3 {
         let mut buyer = 1000 * (1 + at as u128);
@@ -66,7 +66,7 @@ async fn what_does_not_exist_is_not_ordered_through_the_log() {
 
 /// Rows that may be 200 ms old do not say what does not exist: they say what was not there then.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_just_created_is_never_not_found() {
+async fn an_order_for_a_just_created_product_is_never_refused_as_not_found() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1).await;
     let leader = cluster.leader().await;
@@ -96,7 +96,7 @@ async fn what_was_just_created_is_never_not_found() {
 /// Story: rows counted as fresh from the moment the leader's answer arrived, however long it had
 /// been on the way; what was sold in the meantime was not seen.
 #[test]
-fn a_slow_confirmation_serves_its_own_refusal_but_no_later_one() {
+fn a_slow_leader_confirmation_allows_its_own_early_refusal_but_no_later_one() {
     let runtime =
         || Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
     let nodes: Vec<Runtime> = (0..3).map(|_| runtime()).collect();

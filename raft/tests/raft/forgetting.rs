@@ -70,7 +70,7 @@ impl Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_was_set_back_does_not_vote() {
+async fn a_node_whose_disk_was_rolled_back_does_not_vote() {
     let (mut cluster, [a, b, c]) = shop(|_| ()).await;
     cluster.take_disk_snapshot(b).await;
     sell(&cluster.node(a), 0..1).await;
@@ -122,7 +122,7 @@ async fn a_follower_without_its_acknowledged_entries_stops() {
 
 /// The third node is off before the snapshot of the disk is taken, so nobody can notice the rollback.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_only_true_copy_is_not_overwritten() {
+async fn the_only_node_with_entries_that_the_others_lost_is_not_overwritten() {
     let (mut cluster, [a, b, c]) =
         shop(|options| (options.repair, options.retain_entries) = (true, 0)).await;
     cluster.stop(c).await;
@@ -219,7 +219,7 @@ async fn a_lone_node_closes_when_its_backups_are_mounted_late_even_if_its_log_ha
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_that_has_passed_its_backups_closes_when_it_restarts_with_them() {
+async fn a_single_node_is_stale_if_it_restarts_with_a_backup_of_history_that_it_lost() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     let lost = fs::read(&file).unwrap();

@@ -114,7 +114,7 @@ async fn buy_until_told(cluster: &Cluster, from: u128, stop: &AtomicBool, bought
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_transfer_sticks_while_everybody_buys() {
+async fn the_target_of_a_leadership_transfer_stays_leader_under_load() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1_000_000).await;
     let stop = AtomicBool::new(false);
@@ -173,7 +173,7 @@ async fn a_wiped_node_does_not_come_back_under_its_id() {
 
 /// Story: a node that had moved was looked for at its old address until an operator told the cluster.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_that_moved_say_where_they_are() {
+async fn nodes_that_restart_at_new_addresses_announce_them_to_the_cluster() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let moved = cluster.leader().await;
     cluster.stop(moved).await;

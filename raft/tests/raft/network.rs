@@ -41,7 +41,7 @@ async fn until_link(asked: &Node, from: &Node, to: &Node, state: LinkState) {
 
 /// Story: it stayed leader, every purchase at the others failed, and all three were ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_leader_that_cannot_be_called_gives_way() {
+async fn a_leader_that_followers_cannot_connect_to_is_replaced() {
     let (cluster, leader, others) = selling().await;
     let old = cluster.node(leader);
     let other = cluster.node(others[0]);
@@ -61,7 +61,7 @@ async fn a_leader_that_cannot_be_called_gives_way() {
 /// The others' vitals are always older than the last commit of a busy leader. That must not rule them out
 /// as its successors.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_leader_that_cannot_be_called_gives_way_while_it_keeps_selling() {
+async fn a_busy_leader_that_followers_cannot_connect_to_is_replaced() {
     let (cluster, leader, others) = selling().await;
     let old = cluster.node(leader);
     let other = cluster.node(others[0]);
@@ -167,7 +167,7 @@ async fn leadership_moves_to_the_node_that_reaches_both_others() {
 
 /// The leader keeps sending heartbeats to its last follower, which must not take them for a majority.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn two_nodes_of_five_both_know_no_leader_and_count_each_other() {
+async fn two_survivors_of_five_nodes_report_no_leader_and_two_available_voters() {
     let mut cluster = Cluster::start(5, |_| ()).await;
     let leader = cluster.leader().await;
     let stopped = [2, 3, 4].map(|step| (leader + step) % 5);

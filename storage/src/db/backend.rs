@@ -152,7 +152,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_behaves_like_the_file_itself(
+        fn the_backend_behaves_like_a_plain_file_under_random_operations(
             steps in prop::collection::vec((0..12u8, 0..60usize, 1..12usize), 0..200),
         ) {
             let (disk, backend) = backend(256);
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_are_written_together() {
+    fn adjacent_writes_are_coalesced() {
         let (disk, backend) = backend(64);
         let before = disk.calls();
         for offset in [8, 40, 0, 4] {

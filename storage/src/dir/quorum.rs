@@ -69,7 +69,7 @@ mod tests {
     use crate::dir::{Identity, IdentityState};
 
     #[test]
-    fn an_instant_is_read_back_whole_or_not_at_all() {
+    fn the_quorum_timestamp_round_trips_and_a_damaged_one_reads_as_none() {
         let here = tempfile::tempdir().unwrap();
         let identity = Identity {
             format: crate::dir::FORMAT,

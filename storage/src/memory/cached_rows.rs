@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn every_process_hashes_in_its_own_way() {
+    fn the_key_hash_is_randomly_seeded_and_resists_seed_independent_collisions() {
         let hash = || KeyHashBuilder::default().hash_one(key(1));
         assert_ne!(hash(), hash());
         // Keys that would collide under every seed if only the lower half of a product counted.

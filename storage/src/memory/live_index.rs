@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_view_can_tell_apart_is_forgotten() {
+    fn undo_records_that_no_view_needs_are_pruned() {
         let shared = RwLock::<LiveIndexes>::default();
         let mut indexes = shared.write();
         indexes.add(LiveOrders::TABLE, key(1), 1);
@@ -338,7 +338,7 @@ mod tests {
     /// Story: for every few keys, an old view rescanned all changes since it began, under the lock
     /// that apply waits for.
     #[test]
-    fn an_old_view_passes_by_what_is_new_a_few_keys_at_a_time() {
+    fn an_old_view_skips_newer_keys_in_bounded_steps() {
         const NEW: u64 = 10 * EXAMINED_MAX as u64;
         let shared = RwLock::<LiveIndexes>::default();
         let change = |change: &dyn Fn(&mut LiveIndexes)| change(&mut shared.write());
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn room_for_notes_is_given_back() {
+    fn pruning_shrinks_the_capacity_of_the_undo_log() {
         let mut indexes = LiveIndexes::default();
         let room = |indexes: &LiveIndexes| -> usize {
             indexes.0.iter().map(|(_, index)| index.undo_log.capacity()).max().unwrap_or(0)

@@ -439,7 +439,7 @@ mod tests {
     /// Story: to find its next row, an old view scanned everything written since it began, under
     /// the lock.
     #[test]
-    fn an_old_view_passes_by_new_rows_a_few_at_a_time() {
+    fn an_old_view_skips_newer_rows_in_bounded_steps() {
         const ROWS: u64 = 10 * EXAMINED_MAX as u64;
         let mut rows = Memtable::default();
         let horizon = ReadHorizon { oldest: 1, newest: 1 };

@@ -138,7 +138,7 @@ fn goes_on_alike(node: &Node) {
 }
 
 #[test]
-fn a_directory_of_this_release_gets_the_new_indexes_and_goes_on_alike() {
+fn the_next_release_adds_its_indexes_to_an_old_directory_and_decides_identically() {
     let home = Home::copy_of("v1/node");
     // A file is not damaged because nobody has made its new indexes yet.
     sound(&home);
@@ -157,7 +157,7 @@ fn a_directory_of_this_release_gets_the_new_indexes_and_goes_on_alike() {
 }
 
 #[test]
-fn a_snapshot_of_this_release_gets_the_new_indexes_and_goes_on_alike() {
+fn the_next_release_adds_its_indexes_to_an_old_snapshot_and_decides_identically() {
     let home = Home::empty();
     let node = home.create();
     node.install(&unhex("v1/snapshot.hex")).unwrap();
@@ -169,7 +169,7 @@ fn a_snapshot_of_this_release_gets_the_new_indexes_and_goes_on_alike() {
 }
 
 #[test]
-fn at_level_2_it_stores_what_this_release_does() {
+fn at_level_2_the_next_release_stores_the_same_data_as_the_current_one() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");
@@ -199,7 +199,7 @@ fn below_its_level_the_new_command_is_refused_and_leaves_nothing() {
 }
 
 #[test]
-fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read() {
+fn at_its_own_level_the_next_release_writes_new_row_formats_and_reads_old_ones() {
     let (home, node) = at_level_1();
     // Customers and keys that the history does not have.
     let keyed = buy(900_001, 77, PoolId::Product(product(1)), 1, Some(1));

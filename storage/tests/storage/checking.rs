@@ -54,7 +54,7 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
 }
 
 #[test]
-fn a_start_leaves_the_check_to_the_checkpoints_unless_it_is_told_to_verify() {
+fn damage_is_found_at_startup_with_verify_and_otherwise_by_the_first_checkpoint() {
     for is_closed in [true, false] {
         let disk = damaged(is_closed);
         assert!(is_damage(&open(&disk, true)));

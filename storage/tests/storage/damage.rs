@@ -174,7 +174,7 @@ fn a_scrub_beside_checkpoints_and_purges_finds_nothing() {
 }
 
 #[test]
-fn a_lost_file_is_noticed_even_if_it_is_written_first() {
+fn a_deleted_or_replaced_file_is_detected_even_after_a_further_append() {
     for how in ["deleted", "replaced", "overwritten", "cut short"] {
         for is_log in [true, false] {
             let (home, store) = Store::filled();
@@ -213,7 +213,7 @@ fn a_store_whose_directory_was_deleted_still_gives_a_snapshot() {
 
 /// Release 0.5.0 could copy a damaged row to a new page, which then got a valid checksum.
 #[test]
-fn rows_that_do_not_match_the_state_hash_end_no_snapshot() {
+fn a_snapshot_fails_if_its_rows_do_not_match_the_state_hash() {
     let (home, store) = Store::filled();
     drop(store);
     let db = redb::Database::open(home.path().join("state.redb")).unwrap();

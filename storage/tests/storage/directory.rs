@@ -89,7 +89,7 @@ fn one_process_at_a_time() {
 }
 
 #[test]
-fn the_reserve_takes_its_room_on_a_real_disk() {
+fn the_reserve_file_allocates_its_full_size_on_a_real_disk() {
     use std::os::unix::fs::MetadataExt as _;
     let dir = tempfile::tempdir().unwrap();
     reserve::keep(&firstcome_storage::RealDisk, dir.path()).unwrap();
@@ -98,7 +98,7 @@ fn the_reserve_takes_its_room_on_a_real_disk() {
 }
 
 #[test]
-fn the_reserve_is_given_up_only_by_a_start_without_room() {
+fn the_reserve_file_is_deleted_only_at_startup_on_a_nearly_full_disk() {
     let disk = stopped();
     reserve::keep(&disk, &sim_path()).unwrap();
     let has_reserve = || {
@@ -202,7 +202,7 @@ fn a_crash_while_creating_leaves_a_vacant_or_a_whole_directory() {
 }
 
 #[test]
-fn missing_and_empty_files_are_damage_never_new() {
+fn missing_or_empty_files_are_reported_as_damage_not_treated_as_a_new_node() {
     for name in ["log.00000001", "state.redb"] {
         let disk = stopped();
         disk.damage(&file(name), Vec::clear).unwrap();
@@ -288,7 +288,7 @@ fn a_damaged_identity_row_is_damage() {
 }
 
 #[test]
-fn bits_flipped_at_the_head_of_a_file_never_pass_for_another_state() {
+fn a_bit_flip_in_a_file_header_is_either_detected_or_harmless() {
     let disk = stopped();
     let applied = Store::on(disk.copy()).state.applied();
     for name in ["log.00000001", "state.redb"] {
@@ -357,7 +357,7 @@ fn flip_through(disk: &SimDisk, name: &str, fine: impl Fn(Holdings) -> bool) -> 
 /// whose state was damaged while it stood still came back and served it: its hash was not that of
 /// the others (found by flipping bits under `conservation`).
 #[test]
-fn a_bit_flipped_in_a_file_that_stands_still_is_damage_or_does_not_matter() {
+fn a_bit_flip_while_the_node_is_stopped_is_either_detected_or_harmless() {
     let closed = stopped();
     let killed = {
         let mut stream = Stream::new(1);

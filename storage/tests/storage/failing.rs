@@ -40,7 +40,7 @@ fn a_failed_checkpoint_poisons_the_state() {
 
 /// The checkpoint thread fails on its own time; the hook hears of it without anybody asking.
 #[test]
-fn the_hook_hears_of_a_failure_in_the_background() {
+fn a_background_checkpoint_failure_calls_the_failure_hook() {
     let disk = SimDisk::new();
     let dir = DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap();
     let log = Log::open_inline(&dir, LOG).unwrap();
@@ -172,7 +172,7 @@ fn a_dead_log_thread_is_an_error_not_a_hang() {
 /// Where the pages are hit that say which others are free, redb 4.6 may panic a second time while
 /// it unwinds, which ends the process. Nothing can catch that; this stream does not bring it about.
 #[test]
-fn pages_that_contradict_each_other_are_damage_also_when_they_are_written() {
+fn inconsistent_pages_found_during_a_write_are_reported_as_damage_not_as_a_bug() {
     let mut refused = 0;
     let mut kept = 0;
     for seed in 0..40 {

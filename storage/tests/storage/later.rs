@@ -169,7 +169,7 @@ fn indexes_that_a_file_lacks_are_made_and_others_are_dropped() {
 }
 
 #[test]
-fn only_an_unknown_index_is_reason_enough_to_write_the_list_anew() {
+fn an_unknown_index_is_removed_from_the_stored_list_even_if_nothing_else_changed() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let (before, _) = stopped(&path);

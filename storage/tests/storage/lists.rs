@@ -145,7 +145,7 @@ fn ledger_pages_join_and_stay_in_their_pool() {
 /// Story: most entries of a hot sale are refusals, with a receipt and without movements. The ledger
 /// looked through all of them in one call.
 #[test]
-fn the_ledger_passes_by_entries_without_movements_in_pages() {
+fn a_ledger_page_scans_a_bounded_number_of_entries_without_movements() {
     let store = Store::new();
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 2))));
@@ -199,7 +199,7 @@ fn catalogue_pages_may_be_short_but_reach_every_row() {
 /// Story: newest first, `placed_before` walked from the newest order down to the window, a thousand
 /// rows a page; oldest first, `placed_after` did the same from below.
 #[test]
-fn a_window_of_time_is_found_without_a_walk() {
+fn a_time_filter_seeks_to_its_first_order_without_scanning() {
     let store = Store::new();
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 10_000))));
@@ -246,7 +246,7 @@ fn a_window_of_time_is_found_without_a_walk() {
 
 /// Story: a list of the orders of a product opened one scan for each sale the product ever had.
 #[test]
-fn orders_of_a_product_with_many_sales_are_looked_for_among_all() {
+fn orders_of_a_product_with_many_sales_are_listed_by_a_paged_scan_of_all_orders() {
     let store = Store::new();
     for n in 1..=2_u64 {
         store.apply(&committed(n, 0, Some(create_product(n.into(), 10_000))));
@@ -355,7 +355,7 @@ fn open_sales_of_a_product_leave_out_the_closed() {
 
 /// Story: a call decoded up to ten thousand rows of the journal.
 #[test]
-fn events_pass_by_entries_without_any_in_pages() {
+fn an_event_page_scans_a_bounded_number_of_entries_without_events() {
     let store = Store::new();
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 1))));
@@ -387,7 +387,7 @@ fn oldest_event(state: &State) -> (Option<Revision>, Revision) {
 }
 
 #[test]
-fn events_go_on_from_any_revision_and_know_what_was_removed() {
+fn events_resume_from_any_revision_and_the_last_removed_revision_is_reported() {
     let store = filled(60);
     let all = store.state.read(|view| view.events(Revision::new(0), 100_000)).unwrap();
     assert!(all.next.is_none(), "the list is not over");

@@ -81,7 +81,7 @@ fn reads_stop_at_their_byte_limit_but_give_at_least_one() {
 }
 
 #[test]
-fn truncation_cuts_rows_apart_and_the_log_goes_on() {
+fn truncation_inside_a_batch_keeps_earlier_entries_and_allows_new_appends() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     log.append(entries(0..20, 1), done().0);
@@ -225,7 +225,7 @@ fn unsynced_entries_are_really_lost_on_the_simulated_disk() {
 }
 
 #[test]
-fn after_an_error_everything_fails() {
+fn after_an_io_error_every_further_log_operation_fails() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     log.append(entries(0..5, 1), done().0);
@@ -271,7 +271,7 @@ fn open(disk: &SimDisk) -> Result<DataDir, firstcome_storage::Error> {
 /// next one reads although they are not on disk. What the next one shows is answered to others, and
 /// must survive losing power.
 #[test]
-fn what_a_start_shows_is_on_disk() {
+fn entries_that_are_readable_after_a_restart_survive_a_power_loss() {
     let mut calls = 0;
     for is_sync_failed in [false, true] {
         for call in 1.. {
@@ -508,7 +508,7 @@ fn a_torn_frame_is_dropped_wherever_it_begins() {
 
 /// A file that was being made when the power went holds nothing; one that is not the last does.
 #[test]
-fn a_file_whose_making_was_cut_short_is_made_again() {
+fn a_partly_created_log_file_is_recreated() {
     let disk = several_files();
     let last = files(&disk).pop().unwrap();
     let number: u64 = last.extension().unwrap().to_str().unwrap().parse().unwrap();

@@ -116,7 +116,7 @@ fn list(
 }
 
 #[test]
-fn products_by_a_part_of_their_name_are_those_of_a_full_scan() {
+fn a_search_by_name_substring_returns_the_same_products_as_a_full_scan() {
     let store = filled();
     let all = all(&store.state);
     assert_eq!(all.len() as u64, NAMES.len() as u64 + COMMON_MAX + 1);
@@ -183,7 +183,7 @@ fn products_by_a_part_of_their_name_are_those_of_a_full_scan() {
 
 /// One anonymous `q=` must not look at the whole catalogue.
 #[test]
-fn a_rare_part_looks_at_its_matches_only() {
+fn a_search_for_a_rare_substring_reads_only_the_matching_products() {
     let store = filled();
     for reopened in [false, true] {
         for (part, at_most) in [("teapot", 3), ("zzzz", 0), ("one tea", 4), ("\u{cc3b}", 2)] {

@@ -101,7 +101,7 @@ fn check(state: &State, old: Revision, movements: &[LedgerRow]) {
 }
 
 #[test]
-fn what_retention_dropped_stays_gone_and_movements_stay() {
+fn expired_receipts_and_events_stay_deleted_and_stock_movements_are_kept() {
     let mut shop = Shop { store: Store::new(), revision: 0 };
     shop.apply(0, create_product(1, 50_000));
     shop.apply(0, create_sale(1, 1, 5_000, 1));

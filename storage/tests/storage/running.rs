@@ -28,7 +28,7 @@ fn only_what_is_not_durable_stays_in_the_journal() {
 }
 
 #[test]
-fn power_loss_takes_what_was_not_synced_and_turns_the_old_disk_off() {
+fn power_loss_drops_unsynced_writes_and_invalidates_open_files() {
     let disk = half_synced();
     let open = disk.open(Path::new(FILE)).unwrap();
     let found = disk.crash_now(Policy::DropUnsynced);

@@ -40,7 +40,7 @@ pub(crate) fn copy_to(from: &State, to: &State) {
 }
 
 #[test]
-fn an_installed_snapshot_is_the_sender_to_the_last_row() {
+fn an_installed_snapshot_reproduces_every_row_of_the_sender() {
     let sender = filled(3, 400);
     let mut receiver = filled(4, 30);
     let reader = sender.state.snapshot().unwrap();
@@ -186,7 +186,7 @@ fn a_half_received_snapshot_is_deleted_at_start() {
 /// Two leaders sent at once: the stream that was given up must not touch the installed file. On
 /// real files, where making a file again empties the one that is there.
 #[test]
-fn a_given_up_receiver_leaves_the_installed_state_alone() {
+fn an_abandoned_snapshot_transfer_does_not_affect_the_installed_state() {
     let first = filled(3, 100);
     let second = filled(5, 300);
     let home = tempfile::tempdir().unwrap();

@@ -154,7 +154,7 @@ fn an_open_view_stays_as_it_was() {
 
 /// The same beside real threads: every view is one revision, while apply and checkpoints go on.
 #[test]
-fn views_are_whole_beside_apply_and_checkpoints() {
+fn views_stay_consistent_during_concurrent_applies_and_checkpoints() {
     let home = tempfile::tempdir().unwrap();
     let dir = DataDir::create(&home.path().join("n7"), &identity()).unwrap();
     let log = Log::open_inline(&dir, LOG).unwrap();

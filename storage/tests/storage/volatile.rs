@@ -62,7 +62,7 @@ fn all(file: &dyn DiskFile) -> Vec<u8> {
 }
 
 #[test]
-fn a_file_is_what_a_table_of_bytes_says_and_a_crash_leaves_the_last_sync() {
+fn a_file_behaves_like_a_byte_array_and_a_crash_reverts_it_to_the_last_sync() {
     let home = tempfile::tempdir().unwrap();
     let mut draws = Draws(11);
     let mut syncs = 0;
@@ -111,7 +111,7 @@ fn a_file_is_what_a_table_of_bytes_says_and_a_crash_leaves_the_last_sync() {
 }
 
 #[test]
-fn names_wait_for_their_directory() {
+fn creates_renames_and_removals_are_durable_only_after_a_directory_sync() {
     let home = tempfile::tempdir().unwrap();
     let at = |name: &str| home.path().join(name);
     let disk = over_real(1);
@@ -157,7 +157,7 @@ fn names_wait_for_their_directory() {
 }
 
 #[test]
-fn what_was_synced_before_its_name_comes_with_the_name_and_the_rest_does_not() {
+fn a_directory_sync_persists_a_new_file_with_only_its_synced_contents() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("state.redb");
     let disk = over_real(1);
@@ -175,7 +175,7 @@ fn what_was_synced_before_its_name_comes_with_the_name_and_the_rest_does_not() {
 
 /// The machine gets a sync in pieces and out of order, so that a kill tears it.
 #[test]
-fn a_sync_goes_through_in_shuffled_pieces() {
+fn a_sync_writes_its_data_in_pieces_and_in_random_order() {
     let machine = SimDisk::new();
     let folder = Path::new("/d");
     machine.make_dir(folder).unwrap();
@@ -256,7 +256,7 @@ fn a_node_survives_losing_power_on_real_files() {
 
 /// Power lost while a directory is made: vacant again, or a node; never damage.
 #[test]
-fn a_half_made_directory_is_vacant_or_whole() {
+fn a_directory_whose_creation_was_interrupted_is_vacant_and_can_be_created_again() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let disk = over_real(3);

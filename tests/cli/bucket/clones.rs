@@ -79,7 +79,7 @@ fn a_clone_that_cannot_reach_the_peer_port_finds_the_original_at_the_shops_name(
 
 /// Story: with release 0.6.0, two clones uploaded one history, and `init --from` then exited with 65.
 #[test]
-fn a_restore_follows_one_line_of_a_log_that_does_not_say_who_wrote_it() {
+fn a_restore_follows_one_history_when_two_clones_uploaded_logs_without_writer_ids() {
     let (world, bucket, mut original) = shop();
     let sale = original.sale(9, "");
     let buyers = world.buyers(4);

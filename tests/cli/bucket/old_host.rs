@@ -137,7 +137,7 @@ fn a_host_that_is_behind_its_bucket_closes_until_the_loss_is_accepted() {
 }
 
 #[test]
-fn a_restore_from_a_bucket_that_the_shop_has_left_is_sent_on_to_the_next() {
+fn a_shop_restored_from_its_former_bucket_refuses_to_reopen_and_names_the_new_one() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let next = format!("{}/next", bucket.url);

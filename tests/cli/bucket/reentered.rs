@@ -126,7 +126,7 @@ fn too_small_a_transfer_and_a_lost_dispute_keep_the_shop_closed() {
 }
 
 #[test]
-fn a_refund_of_the_lost_time_must_be_recorded_too() {
+fn a_refund_lost_in_a_restore_is_a_mismatch_until_it_is_recorded_again() {
     let loss = Loss::new();
     loss.world.stripe.account().books().refund_in_dashboard(&loss.payments[0], 1000);
     let number = loss.enter_paid("bob", 25, &loss.payments[0]);

@@ -65,7 +65,7 @@ fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
 
 /// Story: a draw was drawn a second time, with other winners.
 #[test]
-fn a_draw_of_the_lost_time_waits_until_the_operator_decides() {
+fn a_draw_whose_result_was_lost_in_a_restore_waits_for_the_operator() {
     let world = World::new("none");
     let mut old = world.found("");
     let buyer = world.buyers(1).remove(0);
@@ -125,7 +125,7 @@ fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
 }
 
 #[test]
-fn payments_that_were_accepted_once_are_not_refunded_later_and_lost_refunds_are_named() {
+fn reopening_lists_lost_refunds_and_never_refunds_previously_accepted_payments() {
     let world = World::new("none");
     let mut old = world.found("");
     let sale = old.sale(2, "");

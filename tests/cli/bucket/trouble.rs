@@ -42,7 +42,7 @@ fn the_shop_sells_while_its_bucket_is_down_slow_full_or_refusing_and_then_catche
 }
 
 #[test]
-fn a_key_that_may_not_read_keeps_the_history_and_a_gap_brings_a_backup() {
+fn uploads_continue_without_read_permission_and_a_log_gap_triggers_a_backup() {
     let (world, bucket, mut host) = shop();
     bucket.state().lasting_fault =
         |it| (it == Operation::Get).then_some(Fault::Error(403, "AccessDenied"));

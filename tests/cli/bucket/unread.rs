@@ -110,7 +110,7 @@ fn the_log_expires_although_every_list_begins_with_an_empty_page() {
 }
 
 #[test]
-fn a_call_that_goes_ahead_without_the_bucket_is_counted_and_shown() {
+fn a_call_that_bypasses_an_unreachable_bucket_shows_in_metrics_and_doctor() {
     let (world, bucket, host) = shop();
     let sale = host.sale(2, "");
     let buyers = world.buyers(2);

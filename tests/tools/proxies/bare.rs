@@ -87,7 +87,7 @@ fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, n
 /// Story: every stranger looked like a program on the node's machine. Cookies lost `Secure`, no limit
 /// applied, and `/metrics` showed hidden stock.
 #[test]
-fn a_bare_proxy_pass_is_safe_and_named_by_doctor() {
+fn a_proxy_without_forwarding_headers_is_safe_and_reported_by_doctor() {
     let trusting = [SETTINGS, &["--set=limits.trusted_proxies=127.0.0.1"]].concat();
     let cluster = Cluster::start(&[(0, SETTINGS), (1, &trusting), (2, SETTINGS)]);
     let sale = cluster.sale(100, "2020-01-01T00:00:00Z");
@@ -128,7 +128,7 @@ fn a_bare_proxy_pass_is_safe_and_named_by_doctor() {
 }
 
 #[test]
-fn a_local_server_that_looks_like_a_proxy_can_be_left_alone() {
+fn proxy_detection_can_be_disabled_for_a_local_server_that_looks_like_a_proxy() {
     let cluster = Cluster::start(&[(1, &["--set=limits.detect_proxies=false"])]);
     let is_named = [0, 1].map(|node| {
         Client::of(cluster.api(node)).with("via: 1.1 shop").post("/v1/auth/login", "{}");

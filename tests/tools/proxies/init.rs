@@ -10,7 +10,7 @@ use crate::support::process::ok;
 use crate::support::transcript::own_host;
 
 #[test]
-fn each_proxy_of_init_reaches_three_hosts_over_tls() {
+fn each_proxy_configuration_from_init_reaches_three_hosts_over_tls() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let hosts = [(); 3].map(|()| own_host()).join(",");

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn markup_goes_and_the_shape_of_the_text_stays() {
+    fn html_tags_are_stripped_and_paragraphs_lists_and_line_breaks_are_kept() {
         for (html, expected) in [
             (
                 "<p>A <b>big</b>\n mug.</p>\n<P>Caf&eacute; &amp; tea</P>",

@@ -24,7 +24,7 @@ fn is_evicted(slot: &Slot) -> bool {
 
 /// Story: a node whose connections were all taken failed its health checks, and was restarted.
 #[tokio::test(start_paused = true)]
-async fn a_full_node_says_so_and_has_slots_for_health_checks() {
+async fn a_node_at_its_connection_limit_reports_full_and_has_spare_slots_for_health_checks() {
     let slots = slots(1, 1);
     let only = take(&slots, "192.0.2.1").unwrap();
     assert!(slots.connections.is_full(1) && take(&slots, "192.0.2.2").is_none());
@@ -51,7 +51,7 @@ fn one_client_cannot_take_all_slots_or_make_the_node_unready() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_connection_that_has_been_idle_longest_gives_way() {
+async fn the_longest_idle_connection_is_evicted_for_a_new_one() {
     let slots = slots(3, 3);
     let mut open = [(); 3].map(|()| take(&slots, "127.0.0.1").unwrap());
     for slot in &mut open {
@@ -126,7 +126,7 @@ async fn a_full_node_closes_the_stalled_then_the_idle_connections_of_its_largest
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_wait_of_pollers_without_a_connection_grows_with_their_number() {
+async fn the_reconnect_delay_of_pollers_grows_with_their_number_up_to_a_maximum() {
     let slots = slots(100, 100);
     let mut open: Vec<_> = (0..90).map(|_| take(&slots, "127.0.0.1").unwrap()).collect();
     let book = || slots.connections.book_reconnection(100).map(|wait| wait.as_secs());

@@ -569,7 +569,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_no_request_gets_a_problem_and_the_connection_ends() {
+    async fn a_malformed_request_gets_a_problem_document_and_the_connection_is_closed() {
         let many = "a: b\r\n".repeat(101);
         let big = format!("a: {}\r\n", "b".repeat(2 * HEAD_BYTES_MAX));
         let head = |rest: &str| format!("GET /livez HTTP/1.1\r\nhost: x\r\n{rest}\r\n");
@@ -648,7 +648,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn every_phase_of_a_connection_ends() {
+    async fn a_connection_times_out_before_during_and_after_a_request_head() {
         let (said, after) = sent(b"").await;
         assert_eq!((said.as_str(), after), ("", 60), "nothing is asked");
         let (said, after) = sent(b"GET /livez HTT").await;

@@ -76,7 +76,7 @@ async fn a_typed_order_matches_the_json_of_its_replay() {
 }
 
 #[tokio::test]
-async fn a_shared_line_follows_the_draw_and_keeps_hidden_stock_for_staff() {
+async fn the_cached_line_response_tracks_the_draw_and_shows_hidden_stock_only_to_staff() {
     let site = start().await;
     let sale = draw_sale(&site, 3, json!({ "disclosure": "hidden" })).await;
     enter(&site, 1, &sale).send().await.is(201);

@@ -136,7 +136,7 @@ async fn anybody_can_recompute_who_was_served() {
 }
 
 #[tokio::test]
-async fn leaving_gives_no_second_chance_and_the_freeze_ends_the_list() {
+async fn reentering_a_draw_keeps_the_same_leaf_and_entries_after_the_freeze_are_not_drawn() {
     let site = start().await;
     let opening = json!({ "opening": { "mode": "draw", "randomness": "beacon" } });
     let sale = draw_sale(&site, 5, opening).await;
@@ -250,7 +250,7 @@ async fn a_paced_line_is_served_in_order_and_no_faster() {
 }
 
 #[tokio::test]
-async fn a_leaf_outlives_its_owner_and_counts_against_the_cap() {
+async fn the_leaf_of_an_erased_user_stays_in_the_draw_and_counts_against_the_waitlist_cap() {
     let site = start().await;
     let cap = json!({ "waitlist_cap": 2 });
     staff::patch(&site, "/v1/admin/settings", "/v1/admin/settings", &cap).await.is(200);
@@ -273,7 +273,7 @@ async fn a_leaf_outlives_its_owner_and_counts_against_the_cap() {
 }
 
 #[tokio::test]
-async fn public_routes_refuse_what_is_no_draw_of_theirs() {
+async fn public_draw_routes_refuse_drafts_plain_sales_foreign_cursors_and_bad_limits() {
     let site = start().await;
     let plain = site.sale(1, 1).await;
     let sale = draw_sale(&site, 1, json!({})).await;

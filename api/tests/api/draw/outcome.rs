@@ -96,7 +96,7 @@ async fn hidden_stock_keeps_the_outcome_back_until_the_closing() {
 }
 
 #[tokio::test]
-async fn staff_can_have_an_intervention_refused_and_then_repeat_it_with_the_same_key() {
+async fn an_intervention_refused_by_the_opt_in_header_can_be_retried_with_the_same_key() {
     let shop = Shop::start().await;
     let sale = entered(&shop, 1, 2).await;
     let order = json!({ "id": open(&shop, &sale).await[0]["order_id"] });

@@ -32,7 +32,7 @@ pub(super) fn names(reply: &Reply, pointers: &[&str]) {
 }
 
 #[tokio::test]
-async fn the_opening_is_fixed_by_the_first_entry() {
+async fn the_draw_mode_is_locked_and_the_opening_cannot_move_earlier_after_the_first_entry() {
     let site = start().await;
     let sale = draw_sale(&site, 1, json!({ "opening": { "mode": "first_come" } })).await;
     has(&sale, &json!({ "waitlist": false, "limit_by": null, "access": "open" }));
@@ -75,7 +75,7 @@ async fn the_opening_is_fixed_by_the_first_entry() {
 }
 
 #[tokio::test]
-async fn bad_fields_are_named_and_leave_no_sale() {
+async fn invalid_draw_fields_are_reported_by_pointer_and_no_sale_is_created() {
     let site = start().await;
     let product = site.product("Sneaker", 1).await;
     let late = site.instant(2 * HOUR_MS);

@@ -7,7 +7,7 @@ use crate::back_office::{place, sale_at, step, text};
 use crate::files::{errors, import};
 
 #[tokio::test]
-async fn what_is_certain_is_read() {
+async fn unambiguous_columns_are_imported_and_total_rows_are_skipped() {
     let site = shop_in("EUR").await;
     let both = ["Vase 900 3 listed", "Jug 400 7 listed"];
     for (file, expected) in [
@@ -49,7 +49,7 @@ async fn what_is_certain_is_read() {
 }
 
 #[tokio::test]
-async fn what_is_not_certain_is_refused_with_its_line_and_cause() {
+async fn ambiguous_cells_are_refused_with_their_line_and_cause() {
     let site = shop_in("EUR").await;
     for (file, at, cause) in [
         ("name,price,stock\nVase,9,3\nJug,4,7\nTotal,55,2", "4/name", "row of sums"),
@@ -78,7 +78,7 @@ async fn what_is_not_certain_is_refused_with_its_line_and_cause() {
 }
 
 #[tokio::test]
-async fn a_date_ships_nothing() {
+async fn a_date_in_the_tracking_number_column_is_refused() {
     let site = shop_in("EUR").await;
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1000).await, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;

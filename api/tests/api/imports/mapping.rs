@@ -11,7 +11,7 @@ fn mapped(pairs: &[&str]) -> String {
 }
 
 #[tokio::test]
-async fn a_refusal_lists_the_titles_and_a_mapping_settles_it() {
+async fn unrecognized_columns_are_listed_in_the_refusal_and_can_be_mapped_to_fields() {
     let site = shop_in("EUR").await;
     let file =
         "Liste vom Montag\nArtikel;Preis;Preis;Größe;Menge;Status\nKrug, rot;2,00;4,50;S;7;neu\n";

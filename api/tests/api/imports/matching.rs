@@ -10,7 +10,7 @@ use crate::site::Site;
 
 /// Story: a file with a typo mended was sent again, and the shop had each unit twice.
 #[tokio::test]
-async fn a_changed_line_with_a_known_name_must_say_what_it_wants() {
+async fn a_changed_line_with_an_existing_product_name_requires_the_same_name_option() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let first = "name,price,stock,description\nVase,9EUR,4,bleu\nJug,5EUR,2,\n";
     let mended = first.replace("4,bleu", "6,blue");
@@ -90,7 +90,7 @@ async fn a_line_with_a_known_sku_or_id_changes_only_its_filled_cells() {
 }
 
 #[tokio::test]
-async fn variants_by_hand_are_made_once_even_by_two_people_at_once() {
+async fn concurrent_imports_create_variants_once_and_variants_inherit_the_parent_price() {
     let site = Site::start().await;
     let line = |size| format!("Boot,80,EUR,{size},Size: {size},B{size}\n");
     let sizes: String = (38..41).map(line).collect();

@@ -27,7 +27,7 @@ fn till(stocks: [&str; 3], prices: [&str; 3]) -> String {
 }
 
 #[tokio::test]
-async fn units_with_three_decimals_are_read_if_the_file_settles_them_and_are_never_zero() {
+async fn stock_with_three_decimals_is_imported_only_if_the_number_format_is_unambiguous() {
     let site = shop_in("EUR").await;
     let check = async |file: &str| import(&site, &format!("{TILL}&dry_run=true"), file).await;
     let points = ["10.00", "12.50", "9.50"];

@@ -109,7 +109,7 @@ async fn many_mails_are_sent_at_once_and_each_only_once() {
 }
 
 #[tokio::test]
-async fn a_server_that_limits_connections_gets_fewer_and_no_mail_pays_for_it() {
+async fn a_relay_connection_limit_lowers_concurrency_without_using_up_mail_attempts() {
     let (site, relay) = start().await;
     relay.connections_max.store(3, Ordering::SeqCst);
     relay.stalls.send_replace(true);
@@ -128,7 +128,7 @@ async fn a_server_that_limits_connections_gets_fewer_and_no_mail_pays_for_it() {
 }
 
 #[tokio::test]
-async fn a_code_passes_notices_even_if_all_of_them_hang() {
+async fn an_email_code_is_sent_even_while_stalled_notices_occupy_the_other_connections() {
     let (site, relay) = start_at(Level::KNOWN, |it| it.mail.connections = 4).await;
     relay.stalls.send_replace(true);
     cause_notices(&site, 10).await;
@@ -178,7 +178,7 @@ async fn the_diagnosis_names_the_limit_that_lets_one_network_use_up_a_small_rela
 
 /// Story: Amazon SES answered 554 while the sender was not verified, and each mail was discarded.
 #[tokio::test]
-async fn a_refused_account_holds_all_mail_and_loses_none() {
+async fn all_mail_is_held_and_none_is_lost_while_the_relay_rejects_the_sender_account() {
     let hold = async |stage: &'static str, reply: &'static str, code: &str| {
         let (site, relay) = start().await;
         relay.refuse(move |step, _| (step == stage).then_some(reply));
@@ -263,7 +263,7 @@ async fn notices_outlive_a_hold_of_more_than_a_day() {
 
 /// In its sandbox, Amazon SES refuses one recipient with the words that it has for the sender.
 #[tokio::test]
-async fn a_mail_that_is_refused_alone_fails_alone() {
+async fn a_rejected_recipient_fails_only_its_own_mail() {
     let (site, relay) = start().await;
     relay.refuse(|step, to| match (step, to) {
         (".", "unverified@example.com") => Some("554 Message rejected: not verified"),

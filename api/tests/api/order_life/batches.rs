@@ -40,7 +40,7 @@ async fn paid_orders(shop: &Shop, product: &Value, count: u128) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn shipping_leaves_out_what_may_not_leave_and_a_repeat_ships_nothing_twice() {
+async fn a_ship_batch_skips_ineligible_orders_and_a_retry_ships_nothing_twice() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -199,7 +199,7 @@ async fn the_orders_of_one_domain_are_found_and_canceled_and_their_buyers_blocke
 }
 
 #[tokio::test]
-async fn a_batch_names_an_intervention_in_a_draw_before_it_makes_one() {
+async fn a_batch_dry_run_reports_draw_interventions_without_making_them() {
     let shop = Shop::start().await;
     let sale = shop.draw(&shop.lamp(json!({})).await, 1).await;
     shop.person("ann").await.join(&sale, 1).await;

@@ -17,7 +17,7 @@ impl Lamps {
 }
 
 #[tokio::test]
-async fn the_click_wins_the_unit_and_the_address_follows() {
+async fn an_order_without_an_address_holds_its_units_but_cannot_be_paid_until_it_has_one() {
     let shop = Lamps::start().await;
     let both = json!({ "lines": shop.lines(1), "address_later": true, "address": address("Ann") });
     assert_eq!(invalid(&shop.order(both).await), "/address_later invalid");
@@ -59,7 +59,7 @@ async fn only_the_owner_changes_the_address_and_only_until_it_ships() {
 }
 
 #[tokio::test]
-async fn the_line_uses_a_corrected_address_and_credits_nobody_else() {
+async fn promoted_orders_use_the_corrected_address_and_have_the_node_as_their_actor() {
     let shop = Lamps::start().await;
     let first = shop.unpaid(5).await;
     let bo = shop.site.customer(2);

@@ -190,7 +190,7 @@ async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buy
 }
 
 #[tokio::test]
-async fn changes_of_country_move_a_deposit_three_times_and_once_more_when_it_pays() {
+async fn a_deposit_is_rebooked_for_at_most_three_country_changes_and_again_on_full_payment() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -212,7 +212,7 @@ async fn changes_of_country_move_a_deposit_three_times_and_once_more_when_it_pay
 }
 
 #[tokio::test]
-async fn extending_a_sale_to_an_earlier_time_says_how_many_orders_keep_theirs() {
+async fn an_extension_reports_how_many_orders_already_have_a_later_deadline() {
     let shop = bank_shop().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, 0).await;

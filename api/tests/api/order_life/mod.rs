@@ -147,7 +147,7 @@ impl Lamps {
 }
 
 #[tokio::test]
-async fn what_is_new_waits_for_feature_level_2() {
+async fn level_2_order_features_are_unavailable_at_level_1() {
     let shop = Lamps::start_with(Level::FIRST, json!({})).await;
     let order = shop.order_in("paid", 2).await;
     assert_eq!(order["number"], Value::Null);
@@ -204,7 +204,7 @@ async fn only_an_order_paid_in_the_sandbox_is_a_test() {
 }
 
 #[tokio::test]
-async fn the_shop_has_an_address_that_paths_can_follow() {
+async fn the_shop_url_is_validated_and_its_trailing_slash_is_removed() {
     let shop = Lamps::start().await;
     let set =
         async |url: Value| shop.patch("/v1/shop", "/v1/admin/shop", json!({ "url": url })).await;

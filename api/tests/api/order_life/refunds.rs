@@ -36,7 +36,7 @@ async fn a_whole_refund_works_in_every_status() {
 }
 
 #[tokio::test]
-async fn parts_go_back_one_by_one_and_a_cancellation_takes_the_rest() {
+async fn partial_refunds_add_up_and_a_cancellation_refunds_the_remainder() {
     let shop = Lamps::start().await;
     let order = shop.order_in("paid", 3).await;
     let dent = json!({ "amount": 2_000, "reason": "Dented box" });
@@ -59,7 +59,7 @@ async fn parts_go_back_one_by_one_and_a_cancellation_takes_the_rest() {
 }
 
 #[tokio::test]
-async fn the_last_unit_or_all_the_money_of_an_unshipped_order_ends_it() {
+async fn refunding_the_last_unit_or_the_full_amount_of_an_unshipped_order_ends_it() {
     let shop = Lamps::start().await;
     let order = shop.order_in("paid", 1).await;
     let all = shop.staff(&order, "/refunds", json!({ "amount": 15_000 })).await.is(201);
@@ -74,7 +74,7 @@ async fn the_last_unit_or_all_the_money_of_an_unshipped_order_ends_it() {
 }
 
 #[tokio::test]
-async fn the_limit_holds_for_the_sum_by_every_route() {
+async fn the_refund_limit_applies_to_the_sum_of_refunds_cancellations_and_returns() {
     let shop = Lamps::start().await;
     shop.set(json!({ "refund_limit": 1_000 })).await.is(200);
     let paid = shop.order_in("paid", 1).await;

@@ -39,7 +39,7 @@ async fn staff_say_what_becomes_of_the_units_of_an_order_that_they_cancel() {
 }
 
 #[tokio::test]
-async fn a_refund_of_lines_leaves_free_units_and_includes_a_fee_that_is_needless() {
+async fn refunding_the_last_shippable_unit_refunds_the_shipping_fee_and_keeps_free_units() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "shipping": [{ "countries": ["KR"], "fee": won(3_000) }] })).await;
     let ann = shop.person("ann").await;
@@ -167,7 +167,7 @@ async fn an_exchange_takes_only_units_that_nobody_waits_for() {
 }
 
 #[tokio::test]
-async fn a_buyer_hears_when_staff_send_an_unpaid_order_where_the_fee_is_another() {
+async fn a_buyer_is_mailed_the_new_total_when_staff_change_the_address_of_an_unpaid_order() {
     let shop = Shop::start().await;
     let rule = |country: &str, fee: i64| json!({ "countries": [country], "fee": won(fee) });
     shop.set_profile(json!({ "shipping": [rule("KR", 3_000), rule("JP", 9_000)] })).await;

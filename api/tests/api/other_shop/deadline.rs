@@ -100,7 +100,7 @@ async fn an_authorised_card_keeps_its_unit_for_seven_days_and_is_no_transfer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_bank_transfer_is_called_one() {
+async fn a_hold_is_labeled_transfer_for_a_bank_transfer_and_other_for_a_cheque() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     for (gateway, hold) in [(Gateway::Transfer, "transfer"), (Gateway::Cheque, "other")] {

@@ -22,7 +22,7 @@ async fn order_to(pair: &Pair, buyer: &Person<'_>, line1: &str, postcode: &str) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_costs_one_request_and_a_payment_is_taken_from_the_list() {
+async fn creating_a_link_takes_one_request_and_payments_are_detected_from_the_order_list() {
     let pair = Pair::start().await;
     let mut buyers = Vec::new();
     for number in 0..8 {
@@ -45,7 +45,7 @@ async fn a_link_costs_one_request_and_a_payment_is_taken_from_the_list() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_who_waits_for_a_busy_shop_keeps_the_unit_and_gets_the_wait_back() {
+async fn waiting_for_a_busy_shop_keeps_the_unit_and_extends_the_payment_deadline() {
     let all = [429, 503].map(async |status| {
         let pair = Pair::start().await;
         let shop = &pair.shop;

@@ -11,7 +11,7 @@ use crate::site::path;
 use crate::support::days::advance;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_place_asks_for_fewer_in_its_room_and_in_the_account() {
+async fn an_entrant_can_lower_the_quantity_in_the_waiting_room_and_on_the_account_page() {
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 3).await;
@@ -52,7 +52,7 @@ async fn a_place_asks_for_fewer_in_its_room_and_in_the_account() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_withdrawn_product_keeps_its_places_and_their_pages() {
+async fn entrants_keep_their_places_and_pages_when_the_product_is_withdrawn() {
     let site = shop().await;
     for (user, withdrawn) in
         [(1, json!({ "status": "discontinued" })), (2, json!({ "draft": true }))]
@@ -103,7 +103,7 @@ async fn a_draw_that_took_place_can_be_checked_when_its_product_is_a_draft() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn changed_terms_are_shown_as_they_hold_now() {
+async fn entrants_see_the_current_terms_with_a_note_that_they_have_changed() {
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 3).await;
@@ -167,7 +167,7 @@ async fn cancellation_terms_are_shown_before_buying_and_then_hide_the_button() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_shows_the_new_date_and_its_receipt_what_held() {
+async fn the_order_page_shows_the_new_shipping_date_and_the_receipt_keeps_the_original_terms() {
     let site = shop().await;
     let seller = |name: &str| json!({ "seller": { "legal_name": name } });
     edit(&site, "/v1/admin/shop", seller("Old GmbH")).await;

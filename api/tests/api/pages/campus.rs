@@ -114,7 +114,7 @@ async fn neither_a_stranger_nor_an_impatient_buyer_uses_up_the_orders_of_an_addr
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_signed_in_buyer_reads_on_when_the_address_is_over_its_limit() {
+async fn a_signed_in_buyer_can_still_read_when_their_ip_address_is_rate_limited() {
     let public_read_ip = Some(Rate::new(20, Duration::from_hours(1)));
     let (site, sale) = shop(RateLimits { public_read_ip, ..RateLimits::default() }).await;
     while site.get("/v1/time").send().await.status != 429 {}

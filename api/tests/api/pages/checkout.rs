@@ -23,7 +23,7 @@ async fn checkout<'s>(site: &'s Site, script: &str) -> (Browser<'s>, String) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn toss_is_asked_once_however_often_the_buyer_comes_back() {
+async fn a_toss_payment_is_confirmed_once_however_often_the_return_url_is_opened() {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     let (mut browser, order) = checkout(&site, "js.tosspayments.com").await;
@@ -40,7 +40,7 @@ async fn toss_is_asked_once_however_often_the_buyer_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn stripe_captures_what_its_form_set_aside() {
+async fn a_payment_authorized_in_the_stripe_form_is_captured_on_confirmation() {
     let stripe = Provider::stripe().await;
     let site = shop_with(&stripe.options()).await;
     let (mut browser, order) = checkout(&site, "js.stripe.com").await;
@@ -156,7 +156,7 @@ async fn a_return_into_a_logged_out_browser_keeps_its_query() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn stripes_form_may_load_link() {
+async fn the_checkout_content_security_policy_allows_stripe_link() {
     let stripe = Provider::stripe().await;
     let site = shop_with(&stripe.options()).await;
     let (browser, _) = checkout(&site, "js.stripe.com").await;

@@ -110,7 +110,7 @@ async fn the_console_shows_customers_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edit_is_previewed_and_overwrites_nothing_unseen() {
+async fn an_edit_is_previewed_and_a_conflicting_edit_is_refused() {
     let site = shop().await;
     let sale = site.sale(4, 1).await;
     let edit = path(&sale, "/console/sales", "/edit");
@@ -214,7 +214,7 @@ async fn the_ledger_and_the_audit_chain_go_on_across_pages() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_story_has_the_events_of_its_order_only() {
+async fn the_order_history_shows_only_events_of_that_order() {
     let site = shop().await;
     let sale = site.sale(4, 1).await;
     let order = site.order(7, "k", &sale, 1).send().await.is(201);

@@ -157,7 +157,7 @@ async fn access_codes_are_shown_and_downloaded_as_one_batch() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn feature_level_1_has_none_of_the_fields() {
+async fn forms_omit_the_draw_and_admission_fields_at_feature_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let product = site.product("Lamp", 2).await;
     let sale = site.sale_of(&product, json!({ "opens_at": site.instant(3_600_000) })).await;

@@ -30,7 +30,7 @@ async fn paid(site: &Site, user: u128, sale: &Value) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_day_has_parcels_money_drops_and_revenue() {
+async fn the_dashboard_shows_pending_work_upcoming_drops_and_revenue() {
     let site = shop().await;
     let sale = sale_at(&site, "Lamp <1>", 1250).await;
     let parcel = paid(&site, 1, &sale).await;
@@ -145,7 +145,7 @@ async fn refunds_and_totals_show_their_tax() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_profile_has_its_texts_and_keeps_the_tax_of_a_rule() {
+async fn the_profile_forms_save_texts_and_keep_the_tax_rate_of_a_shipping_rule() {
     const SHOP: &str = "/console/shop/delivery";
     let site = shop().await;
     let mut browser = in_berlin(&site).await;

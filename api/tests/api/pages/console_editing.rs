@@ -13,7 +13,7 @@ use crate::site::path;
 const TWO_GET_MAIL: &str = "2 people in line will get a mail.";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_preview_counts_the_line_for_each_change_that_starts_a_notice() {
+async fn an_edit_preview_shows_how_many_entrants_will_be_mailed_about_the_change() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 5, json!({})).await;
@@ -74,7 +74,7 @@ async fn a_preview_counts_the_line_for_each_change_that_starts_a_notice() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_line_of_general_stock_and_buyers_of_unshipped_orders_are_counted() {
+async fn a_product_edit_preview_counts_the_affected_waitlist_entries_and_unshipped_orders() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let lamp = product(&site, "Lamp", 5, json!({ "waitlist": true })).await;
@@ -93,7 +93,7 @@ async fn the_line_of_general_stock_and_buyers_of_unshipped_orders_are_counted() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_price_names_the_sales_that_follow_and_those_that_keep_theirs() {
+async fn a_price_preview_lists_which_sales_take_the_new_price_and_which_keep_their_own() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 20, json!({})).await;
@@ -140,7 +140,7 @@ async fn a_new_price_names_the_sales_that_follow_and_those_that_keep_theirs() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_open_sale_gets_a_time_to_pay_a_variant_and_while_paused_new_prices() {
+async fn an_open_sale_accepts_a_new_time_to_pay_and_variant_but_new_prices_only_while_paused() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let shoe = product(&site, "Shoe", 0, json!({})).await;
@@ -245,7 +245,7 @@ async fn a_new_drop_asks_for_the_time_to_pay_and_gives_a_draw_longer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_code_is_withdrawn_and_one_of_another_sale_is_named() {
+async fn an_access_code_can_be_revoked_and_an_unknown_one_shows_an_error() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let sale =

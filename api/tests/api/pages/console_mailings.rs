@@ -11,7 +11,7 @@ use crate::back_office::{place, step};
 use crate::site::path;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_message_is_previewed_tried_and_sent_once_and_stays_text() {
+async fn a_message_is_previewed_tested_and_sent_once_with_its_html_escaped() {
     let site = shop().await;
     let lamp = product(&site, "Lamp", 5, json!({})).await;
     let sale = sale_of(&site, &lamp, json!({})).await;

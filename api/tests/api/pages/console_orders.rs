@@ -137,7 +137,7 @@ async fn staff_must_say_whether_a_refunded_parcel_goes_back_on_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn address_tracking_and_return_are_put_right() {
+async fn staff_correct_the_address_and_tracking_number_and_process_returns() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let (order, _, page) = paid_lamps(&site, 1).await;
     let at = |step: &str| format!("{page}/{step}");

@@ -96,7 +96,7 @@ async fn the_withdrawal_form_says_that_a_second_statement_includes_the_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_click_is_a_short_hold_and_an_old_page_reserves_again_after_a_cancellation() {
+async fn a_buy_form_makes_one_reservation_and_can_be_resubmitted_after_a_cancellation() {
     let (site, lamp) = bank_shop(json!({})).await;
     let mut ann = Browser::of_customer(&site, 1);
     let mut admin = staff(&site, Role::Admin);
@@ -133,7 +133,7 @@ async fn the_cart_asks_before_a_second_unpaid_order_of_an_item() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_saved_address_without_a_required_phone_number_does_not_cost_the_click() {
+async fn a_saved_address_without_a_required_phone_number_still_allows_a_reservation() {
     let (site, lamp) = bank_shop(json!({})).await;
     let address = json!({ "recipient": "Ann", "line1": "Sejong 1" });
     site.post("/v1/me/addresses").token(&site.customer(1)).json(&address).send().await.is(201);

@@ -117,7 +117,7 @@ async fn a_refund_scraps_what_nobody_reported_as_delivered() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_fee_goes_back_with_the_last_parcel_and_a_free_unit_keeps_the_order() {
+async fn refunding_the_last_shippable_unit_includes_the_fee_and_a_ticket_keeps_the_order_paid() {
     let site = shop().await;
     let mut support = staff(&site, Role::Support);
     edit(&site, "/v1/admin/shop", json!({ "shipping": [{ "countries": ["*"], "fee": eur(490) }] }))

@@ -3,7 +3,7 @@
 use super::catalogue::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_2_offers_nothing_new_and_promises_no_notice() {
+async fn pages_at_level_2_hide_later_features_and_promise_no_notice_mails() {
     let site = Site::start_at(Level::SECOND, ApiOptions::default()).await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 5, json!({})).await;

@@ -115,7 +115,7 @@ async fn an_ended_session_and_another_language_get_their_own_pages() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_lost_click_is_counted_and_limited_as_an_order() {
+async fn sold_out_attempts_count_towards_the_purchase_rate_limit_and_metrics() {
     let purchase_account = Some(Rate::new(20, Duration::from_hours(24)));
     let limits =
         RateLimits { purchase_account, purchase_ip: None, loopback: true, ..RateLimits::default() };

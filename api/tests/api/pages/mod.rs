@@ -258,7 +258,7 @@ async fn a_double_click_a_second_tab_and_the_back_button_end_in_one_order() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_comes_too_late_can_wait_in_line() {
+async fn a_buyer_can_join_the_waitlist_of_a_sold_out_sale() {
     let site = shop().await;
     let product = site.product("Lamp", 1).await;
     let sale = site.sale_of(&product, json!({ "waitlist": true })).await;
@@ -307,7 +307,7 @@ async fn pages_are_in_korean_for_those_who_prefer_it_and_say_what_is_wrong() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn files_of_pages_are_kept_for_good_and_pages_for_a_second() {
+async fn assets_are_cached_as_immutable_and_pages_for_one_second() {
     let site = shop().await;
     let home = site.get("/").send().await;
     assert_eq!(home.header("cache-control"), Some("public, max-age=1"));

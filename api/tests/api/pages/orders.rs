@@ -80,7 +80,7 @@ impl Browser<'_> {
 
 /// Story: the first buyer was sent to an address form, and came back to "Sold out".
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_click_wins_the_unit_and_the_address_follows() {
+async fn the_first_buyer_reserves_the_unit_before_entering_an_address() {
     let site = shop().await;
     let sale = site.sale_of(&lamp(&site).await, json!({ "waitlist": true })).await;
     let [mut first, mut second] = [1, 2].map(|user| Browser::of_customer(&site, user));
@@ -117,7 +117,7 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_1_the_address_comes_first() {
+async fn at_level_1_the_address_is_required_before_ordering() {
     let site = shop_at(Level::FIRST).await;
     let lamp = lamp(&site).await;
     let mut browser = Browser::of_customer(&site, 1);
@@ -292,7 +292,7 @@ async fn a_return_is_confirmed_withdrawn_rejected_and_refunded_as_promised() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_timer_assumed_is_not_stated_as_a_fact() {
+async fn a_status_set_by_a_timer_is_shown_as_unconfirmed() {
     let site = shop().await;
     edit(&site, "/v1/admin/settings", json!({ "ship_after_seconds": DAY })).await;
     let mut browser = Browser::of_customer(&site, 1);

@@ -160,7 +160,7 @@ async fn an_honest_draw_has_no_intervention_and_no_warning() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn blocking_the_leaders_for_their_turn_is_named() {
+async fn blocking_the_first_entrants_is_reported_as_an_intervention() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     let line = draw.line().await;
@@ -194,7 +194,7 @@ async fn blocking_the_leaders_for_their_turn_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn canceling_or_refunding_each_winner_is_named() {
+async fn canceling_or_refunding_winners_is_reported_as_an_intervention() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("resumptions", &[]).await;
@@ -216,7 +216,7 @@ async fn canceling_or_refunding_each_winner_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn taking_the_units_out_is_named() {
+async fn removing_units_from_a_draw_is_reported_as_an_intervention() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("allotments", &[("delta", "-1")]).await;
@@ -232,7 +232,7 @@ async fn taking_the_units_out_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn closing_the_sale_and_making_it_again_is_named_in_both() {
+async fn closing_and_recreating_a_sale_is_reported_in_the_outcomes_of_both_draws() {
     let site = shop().await;
     let product = site.product("Lamp", 1).await;
     let mut first = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
@@ -245,7 +245,7 @@ async fn closing_the_sale_and_making_it_again_is_named_in_both() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_raised_price_is_named_also_after_it_is_lowered_again() {
+async fn a_price_increase_is_reported_as_an_intervention_even_after_it_is_reverted() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     let edit = format!("{}/edit", draw.console);
@@ -266,7 +266,7 @@ async fn a_raised_price_is_named_also_after_it_is_lowered_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_setting_that_changes_the_terms_is_named() {
+async fn a_settings_change_that_affects_the_terms_is_reported_as_an_intervention() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.edit("/console/settings", &[("pay_within_seconds", "7200")]).await;
@@ -275,7 +275,7 @@ async fn a_setting_that_changes_the_terms_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn calling_the_sale_off_is_named() {
+async fn calling_off_the_sale_is_reported_as_an_intervention() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("resumptions", &[]).await;
@@ -288,7 +288,7 @@ async fn calling_the_sale_off_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_exchange_is_named_on_the_page_of_all_sizes() {
+async fn a_size_exchange_is_reported_as_an_intervention_on_the_parent_sales_outcome_page() {
     let site = shop().await;
     let parent = site.product("Runner", 0).await;
     let mut sizes = Vec::new();

@@ -77,7 +77,7 @@ async fn lamp_with_picture(site: &Site) -> Value {
 
 /// Story: beside a flood of buy forms, nearly all winners got 503 for the page on which they pay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_refused_on_the_way_of_a_winner() {
+async fn load_shedding_never_refuses_a_page_of_a_winners_checkout() {
     let stripe = Provider::stripe().await;
     let payments = Arc::new(Providers::new(&stripe.options()).unwrap());
     let (site, shedder) = shop_with(ApiOptions { payments, ..ApiOptions::default() }).await;
@@ -140,7 +140,7 @@ async fn an_entrant_sees_the_entry_and_later_the_turn() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_keep_their_console() {
+async fn load_shedding_never_refuses_console_pages_for_staff() {
     let (site, shedder) = shop().await;
     let product = lamp_with_picture(&site).await;
     let sale = site.sale_of(&product, json!({})).await;
@@ -204,7 +204,7 @@ async fn load_shedding_never_refuses_reads_of_a_draws_entry_list() {
 
 /// Story: the watchers of a campus used up the limit of its address, and its winners could not pay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn watchers_at_the_same_address_take_neither_the_order_page_nor_a_cached_one() {
+async fn an_exhausted_ip_rate_limit_blocks_neither_the_order_page_nor_cached_pages() {
     let requests = NonZeroU32::new(30).unwrap();
     let public_read_ip = Some(Rate { requests, per: Duration::from_hours(24) });
     let limits = RateLimits { loopback: true, public_read_ip, ..RateLimits::default() };
@@ -224,7 +224,7 @@ async fn watchers_at_the_same_address_take_neither_the_order_page_nor_a_cached_o
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_node_names_the_interval_of_polls_by_its_load_and_the_time_to_the_opening() {
+async fn the_poll_interval_header_depends_on_load_and_on_the_time_until_the_opening() {
     let (site, shedder) = shop().await;
     let product = site.product("Lamp", 9).await;
     let interval = async |opens_in_ms, rest| {

@@ -226,7 +226,7 @@ async fn values_are_read_as_people_type_and_paste_them() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wait_is_named_in_seconds_and_not_by_its_header() {
+async fn a_rate_limited_page_says_when_to_retry_without_mentioning_the_retry_after_header() {
     let site = shop().await;
     let mut browser = Browser::new(&site);
     // The first request sends a code, and so does any that comes a minute after the last one.

@@ -79,7 +79,7 @@ async fn the_login_page_keeps_the_password_sealed_until_the_node_has_time() {
 }
 
 #[tokio::test]
-async fn a_rate_limit_does_not_cost_the_password_either() {
+async fn a_rate_limited_login_keeps_the_sealed_password_for_the_retry() {
     let (site, _) = shop(allowing(3)).await;
     signed_up(&site, EMAIL).await;
     let mut browser = Browser::new(&site);
@@ -90,7 +90,7 @@ async fn a_rate_limit_does_not_cost_the_password_either() {
 }
 
 #[tokio::test]
-async fn a_sign_up_that_waits_keeps_its_code_and_goes_on_to_the_login() {
+async fn a_sign_up_on_a_busy_node_keeps_its_code_and_continues_to_the_login_on_retry() {
     // Enough for the code, its confirmation and the sign-up. The login has to wait.
     let (site, passwords) = shop(allowing(3)).await;
     let mut browser = Browser::new(&site);
@@ -110,7 +110,7 @@ async fn a_sign_up_that_waits_keeps_its_code_and_goes_on_to_the_login() {
 }
 
 #[tokio::test]
-async fn a_reset_that_waits_keeps_its_link() {
+async fn a_password_reset_on_a_busy_node_can_be_retried_with_the_same_link() {
     let (site, passwords) = shop(RateLimits::default()).await;
     signed_up(&site, EMAIL).await;
     post(&site, "/v1/auth/password-resets", &json!({ "email": EMAIL })).send().await.is(202);
@@ -131,7 +131,7 @@ async fn a_reset_that_waits_keeps_its_link() {
 }
 
 #[tokio::test]
-async fn a_form_of_the_console_that_asks_for_the_password_waits_too() {
+async fn a_console_form_that_needs_the_password_can_be_retried_on_a_busy_node() {
     let (site, passwords) = shop(RateLimits::default()).await;
     admin(&site).await;
     let mut browser = Browser::new(&site);

@@ -35,7 +35,7 @@ fn thin(event: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_refused_account_raises_the_alarm_until_it_works_again() {
+async fn rejected_provider_credentials_raise_an_alarm_until_calls_succeed_again() {
     let shop = Shop::start().await;
     for (status, code, text) in [
         (401, "api_key_expired", "payments.stripe.secret_file"),
@@ -87,7 +87,7 @@ async fn an_unknown_status_raises_the_alarm_and_is_no_success() {
 }
 
 #[tokio::test]
-async fn a_prevented_dispute_stops_the_parcel_unless_it_was_blocked() {
+async fn a_prevented_dispute_holds_back_shipping_unless_its_case_type_is_block() {
     let shop = Shop::start().await;
     for (case, status, shipping) in
         [("block", "won", 201), ("resolution", "lost", 409), ("new", "open", 409)]

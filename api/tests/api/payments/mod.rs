@@ -148,7 +148,7 @@ async fn repeated_callbacks_change_nothing() {
 
 /// A callback only has the provider asked, so a forged one does no harm.
 #[tokio::test]
-async fn forged_callback_only_looks_up() {
+async fn a_forged_callback_triggers_only_a_lookup_and_does_not_mark_the_order_paid() {
     let site = Site::start().await;
     let (order, _) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "ok").await.is(201);

@@ -78,7 +78,7 @@ async fn a_stripe_that_hangs_does_not_stop_toss() {
 }
 
 #[tokio::test]
-async fn a_waiting_buyer_goes_before_older_refunds() {
+async fn a_payment_confirmation_has_priority_over_queued_refunds() {
     let shop = Shop::start_with(|options| options.toss.limits.concurrency = 1, |it| it).await;
     let canceled = authorized(&shop, "toss", 4).await;
     all_pay(&canceled).await;

@@ -183,7 +183,7 @@ async fn a_dispute_holds_back_shipping_until_staff_decide() {
 }
 
 #[tokio::test]
-async fn an_inquiry_has_its_due_date_and_the_figures_count_every_lost_dispute() {
+async fn a_dispute_inquiry_has_a_due_date_and_revenue_deducts_every_lost_dispute() {
     let shop = start().await;
     let buyer = shop.paid("stripe").await;
     let report = async |nth, amount, status| {
@@ -283,7 +283,7 @@ async fn an_order_that_was_refunded_in_the_dashboard_is_canceled_without_a_secon
 }
 
 #[tokio::test]
-async fn a_cancellation_gives_back_what_the_dashboard_left() {
+async fn a_cancellation_refunds_only_the_amount_remaining_after_a_dashboard_refund() {
     for provider in ["stripe", "toss"] {
         for is_known in [true, false] {
             let shop = start().await;

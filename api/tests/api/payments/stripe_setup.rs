@@ -212,7 +212,7 @@ async fn a_buyer_is_not_told_that_a_card_is_lost_or_stolen() {
 }
 
 #[tokio::test]
-async fn a_test_payment_that_cannot_be_canceled_is_named() {
+async fn a_test_payment_that_cannot_be_canceled_causes_a_warning_with_its_id() {
     let shop = without_stripe().await;
     shop.stripe.fails(Operation::Void, 0, Fault::FailBefore);
     let saved = set(&shop.site, "stripe", &settings(&shop, &json!({}))).await.is(200);

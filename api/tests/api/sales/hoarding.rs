@@ -4,7 +4,7 @@ use crate::files::export;
 use crate::scenario::*;
 
 #[tokio::test]
-async fn a_packed_order_is_the_shops_to_cancel() {
+async fn only_staff_can_cancel_a_packed_order() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -78,7 +78,7 @@ async fn a_blocked_buyer_cannot_return_with_another_account_of_the_same_mailbox(
 }
 
 #[tokio::test]
-async fn after_three_unpaid_turns_a_turn_is_short_and_brings_no_mail() {
+async fn after_three_unpaid_promotions_the_next_has_a_short_deadline_and_no_mail() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let terms = json!({ "waitlist": true, "pay_within_seconds": DAY });

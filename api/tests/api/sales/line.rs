@@ -13,7 +13,7 @@ pub(crate) async fn drawn(shop: &Shop, sale: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn an_entrant_hears_of_entering_of_a_lower_limit_and_of_the_turn() {
+async fn an_entrant_is_mailed_on_entry_on_a_lowered_limit_and_on_promotion() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -34,7 +34,7 @@ async fn an_entrant_hears_of_entering_of_a_lower_limit_and_of_the_turn() {
 }
 
 #[tokio::test]
-async fn a_new_cluster_gives_one_chance_to_each_mailbox() {
+async fn a_new_cluster_allows_one_draw_entry_per_mailbox_by_default() {
     let shop = Shop::start().await;
     let settings = json!({ "line_mails": true, "limit_by": ["account", "mailbox"] });
     has(&shop.get("/v1/admin/settings").await, &settings);
@@ -116,7 +116,7 @@ async fn losers_hear_that_all_is_sold_and_that_the_sale_has_closed() {
 }
 
 #[tokio::test]
-async fn a_turn_that_is_dropped_is_told() {
+async fn a_blocked_buyer_is_mailed_when_their_waitlist_entry_is_dropped() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

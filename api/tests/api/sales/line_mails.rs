@@ -51,7 +51,7 @@ async fn those_not_drawn_hear_their_place_once_the_winner_has_committed_and_neve
 }
 
 #[tokio::test]
-async fn they_wait_two_hours_at_most_for_a_winner_who_does_nothing() {
+async fn mails_to_losing_entrants_wait_at_most_two_hours_for_the_winner_to_commit() {
     let shop = Shop::start().await;
     let (_, _, others) = drawn(&shop).await;
     others[0].has_no_mail().await;

@@ -95,7 +95,7 @@ async fn a_message_with_a_wrong_field_goes_to_nobody() {
 }
 
 #[tokio::test]
-async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
+async fn a_call_off_cancels_unshipped_units_and_mails_the_reason_to_everyone_affected() {
     let shop = Shop::start().await;
     let mut people = Vec::new();
     for name in ["paid", "mixed", "unpaid", "shipped", "waiting"] {

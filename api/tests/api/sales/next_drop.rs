@@ -81,7 +81,7 @@ async fn two_rounds_of_a_pre_order_keep_their_own_days_in_orders_mails_exports_a
 }
 
 #[tokio::test]
-async fn a_later_day_of_shipping_is_an_item_act_of_a_draw() {
+async fn postponing_the_shipping_date_is_listed_as_an_item_change_in_the_draw_outcome() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "ships_from": "2099-06-01" })).await;

@@ -24,7 +24,7 @@ async fn a_sale_without_a_price_follows_its_product_until_it_opens() {
 }
 
 #[tokio::test]
-async fn each_variant_follows_until_it_or_the_sale_gets_a_price() {
+async fn a_variant_follows_its_product_price_until_it_or_the_sale_gets_its_own() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, HOUR_MS).await;
@@ -100,7 +100,7 @@ async fn a_later_variant_joins_a_sale_unless_its_draw_has_opened() {
 }
 
 #[tokio::test]
-async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
+async fn a_delayed_pre_order_date_is_applied_and_mailed_to_unshipped_orders_and_the_waitlist() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -127,7 +127,7 @@ async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
 }
 
 #[tokio::test]
-async fn a_new_shipping_fee_or_time_to_pay_reaches_the_line() {
+async fn the_waitlist_is_mailed_about_a_new_shipping_fee_or_time_to_pay() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -147,7 +147,7 @@ async fn a_new_shipping_fee_or_time_to_pay_reaches_the_line() {
 }
 
 #[tokio::test]
-async fn an_order_keeps_the_seller_and_the_return_window_of_its_day() {
+async fn an_order_keeps_the_seller_and_return_window_from_when_it_was_placed() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

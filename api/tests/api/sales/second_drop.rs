@@ -38,7 +38,7 @@ async fn available(shop: &Shop, sale: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_request_waits_for_a_public_drop_and_then_becomes_its_reminder() {
+async fn a_next_drop_request_becomes_a_reminder_when_a_public_drop_is_published() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -73,7 +73,7 @@ async fn a_request_waits_for_a_public_drop_and_then_becomes_its_reminder() {
 }
 
 #[tokio::test]
-async fn a_drop_that_opens_at_once_brings_one_mail_and_the_one_after_it_none() {
+async fn a_next_drop_request_is_used_up_by_one_mail_when_a_drop_opens_immediately() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -91,7 +91,7 @@ async fn a_drop_that_opens_at_once_brings_one_mail_and_the_one_after_it_none() {
 }
 
 #[tokio::test]
-async fn a_sale_after_a_pre_order_is_warned_unless_it_names_its_own_day() {
+async fn a_sale_after_a_pre_order_gets_a_warning_unless_it_sets_its_own_shipping_date() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let is_warned = async |more: Value| {
@@ -295,7 +295,7 @@ async fn one_edit_of_a_sale_sends_its_entrants_one_mail() {
 }
 
 #[tokio::test]
-async fn one_refund_stands_for_a_surplus_that_was_settled_at_level_5() {
+async fn only_the_first_refund_counts_as_repaying_an_overpayment_from_level_5() {
     let shop = Shop::at(Level::FIFTH).await;
     let ann = shop.person("ann").await;
     let order = ann.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;

@@ -170,7 +170,7 @@ async fn addresses_of_level_1_get_their_country_and_keep_their_version() {
 }
 
 #[tokio::test]
-async fn a_place_in_line_outlasts_the_rule_for_its_country() {
+async fn a_waitlist_entry_is_still_promoted_after_shipping_to_its_country_is_removed() {
     let shop = Sneakers::start().await;
     shop.set_rules().await;
     let runner = shop.shoe(1).await;

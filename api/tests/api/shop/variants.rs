@@ -219,7 +219,7 @@ async fn staff_see_the_orders_of_all_sizes_under_the_sale() {
 }
 
 #[tokio::test]
-async fn a_draft_is_for_staff_and_sale_only_stock_for_nobody() {
+async fn a_draft_is_visible_only_to_staff_and_sale_only_stock_cannot_be_bought_directly() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(2, 1).await;
     let parent = json!({ "id": sale["product_id"] });
@@ -254,7 +254,7 @@ async fn a_draft_is_for_staff_and_sale_only_stock_for_nobody() {
 }
 
 #[tokio::test]
-async fn level_1_has_none_of_it() {
+async fn variants_skus_drafts_and_sale_only_stock_are_unavailable_at_level_1() {
     let shop = Sneakers::start_at(Level::FIRST).await;
     let parent = shop.site.product("Runner", 0).await;
     let variant = json!({ "parent_id": parent["id"], "options": { "Size": "42" }, "stock": 1 });

@@ -74,7 +74,7 @@ async fn a_watcher_who_leaves_makes_room_without_a_heartbeat() {
 }
 
 #[tokio::test]
-async fn idle_connections_give_way_to_a_buyer() {
+async fn idle_connections_are_evicted_to_admit_a_buyer() {
     for head in ["GET /v1/time HTTP/1.1\r\nhost: x\r\n\r\n", ""] {
         let site = small_site().await;
         let sale = site.sale(5, 1).await;

@@ -87,7 +87,7 @@ async fn an_idle_sale_stream_sends_heartbeats_as_events() {
 }
 
 #[tokio::test]
-async fn staff_hear_every_event_once() {
+async fn the_staff_event_stream_resumes_after_last_event_id_without_duplicates() {
     let site = Site::start().await;
     let sale = site.sale(3, 3).await;
     let token = format!("authorization: Bearer {}\r\n", site.operator());

@@ -84,7 +84,7 @@ async fn settlements_announce_the_whole_amount_and_a_duplicate_while_transfers_k
 }
 
 #[tokio::test]
-async fn one_refund_stands_for_the_surplus_of_a_settlement_and_every_other_adds_to_the_debt() {
+async fn only_the_first_refund_that_equals_a_settlements_surplus_adds_nothing_to_the_amount_owed() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -50,7 +50,7 @@ fn outcomes(report: &Value) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_german_banks_file_pays_the_exact_lines_once_and_leaves_the_others() {
+async fn a_german_bank_statement_records_exact_matches_once_and_no_other_lines() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "currency": "EUR", "payment_instructions": "IBAN" })).await;
     let hoodie = shop.lamp(json!({ "price": { "amount": 2490, "currency": "EUR" } })).await;
@@ -96,7 +96,7 @@ async fn a_german_banks_file_pays_the_exact_lines_once_and_leaves_the_others() {
 }
 
 #[tokio::test]
-async fn each_doubtful_line_is_left_with_its_reason() {
+async fn each_doubtful_line_stays_unrecorded_and_reports_its_reason() {
     let shop = bank_shop().await;
     let lamp = shop.lamp(json!({})).await;
     let orders = unpaid_orders(&shop, &lamp, 6).await;
@@ -228,7 +228,7 @@ async fn awaited_transfers_come_in_pages() {
 }
 
 #[tokio::test]
-async fn a_line_that_another_format_spells_differently_is_left_wherever_its_money_went() {
+async fn a_recorded_line_with_a_respelled_payer_is_flagged_even_if_reassigned_or_reversed() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 3).await;
     let [quoted, meant, reversed] = [0, 1, 2].map(|at| number(&orders[at]));
@@ -264,7 +264,7 @@ async fn money_that_the_bank_may_have_taken_back_and_a_date_long_before_the_orde
 }
 
 #[tokio::test]
-async fn staff_are_stopped_before_they_assign_money_that_is_recorded_or_does_not_suffice() {
+async fn assigning_a_line_is_refused_if_its_money_is_already_recorded_or_too_little() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 5).await;
     let [first, second, one, other, ended] = [0, 1, 2, 3, 4].map(|at| number(&orders[at]));

@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn going_back_twice_does_not_go_forward() {
+    fn a_rollback_is_refused_if_an_older_release_is_already_installed() {
         assert!(require_way_back("0.6.0").unwrap_err().to_string().contains("already gone back"));
         for installed in ["99.0.0", RELEASE, ""] {
             assert!(require_way_back(installed).is_ok(), "{installed}");

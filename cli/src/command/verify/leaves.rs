@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_is_the_same_wherever_it_is_cut() {
+    fn a_leaf_list_parses_the_same_wherever_its_input_is_split() {
         let text = format!("{}\r\n\n {}", "0a".repeat(32), "FF".repeat(32));
         for at in 0..text.len() {
             let parts: [&[u8]; 2] = text.as_bytes().split_at(at).into();

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_address_of_a_sale_names_its_shop() {
+    fn shop_url_and_sale_id_are_parsed_from_every_form_of_a_sale_url() {
         let sale = SaleId::new(7);
         for (text, shop) in [
             ("https://shop.example/sales/ID?variant=x#top", Some("https://shop.example")),

@@ -3,7 +3,7 @@
 use firstcome_api_types::op;
 
 #[test]
-fn no_value_changes_the_shape_of_a_target() {
+fn path_and_query_values_are_percent_encoded() {
     let request = op::list_user_sessions("a/../b?c#").page(5, Some("a+b=&c")).local();
     assert_eq!(
         request.target(),

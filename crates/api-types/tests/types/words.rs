@@ -15,7 +15,7 @@ fn a_word_of_a_later_release_is_read_and_kept() {
 }
 
 #[test]
-fn the_words_of_the_rules_are_all_known() {
+fn api_order_statuses_and_payment_providers_match_those_of_the_domain() {
     assert_eq!(OrderStatus::WORDS, Status::ALL.map(Status::as_str));
     assert_eq!(PaymentProvider::WORDS, Provider::ALL.map(Provider::as_str));
 }

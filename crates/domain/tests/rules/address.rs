@@ -46,7 +46,7 @@ fn a_customer_has_a_bounded_number_of_addresses() {
 }
 
 #[test]
-fn a_body_is_as_long_as_a_sealed_value_may_be() {
+fn an_address_may_not_exceed_the_size_limit_of_a_sealed_value() {
     let mut shop = Shop::empty();
     let most = SEALED_BYTES_MAX;
     let more = SEALED_BYTES_MAX + 1;
@@ -94,7 +94,7 @@ fn a_change_of_another_version_is_refused() {
 }
 
 #[test]
-fn the_default_moves_in_one_entry() {
+fn the_default_address_changes_in_one_log_entry() {
     let mut shop = Shop::empty();
     for id in 1..=3 {
         shop.done(customer(1), save(id, 3));
@@ -137,7 +137,7 @@ fn an_order_keeps_the_address_as_it_was() {
 
 /// The address is a named row: checked after the targets, before what depends on stock and time.
 #[test]
-fn an_unknown_address_is_refused_in_its_place() {
+fn an_unknown_address_is_refused_after_the_target_check_and_before_the_stock_check() {
     let mut shop = Shop::with_sale(0);
     let nobodys = |lines: &[_]| to_saved(order_of(1, lines), 9);
     let absent = Refusal::NotFound(Kind::Address);
@@ -269,7 +269,7 @@ fn there_is_one_default_after_any_sequence() {
 /// All devices of a customer ask at once, each for another address and with the version it has
 /// seen. The last one in the log sets the default, and no request is refused.
 #[test]
-fn the_last_one_to_ask_has_the_default() {
+fn the_last_of_concurrent_requests_sets_the_default_address() {
     let mut shop = Shop::empty();
     for id in 0..5 {
         shop.done(customer(1), save(id, 3));

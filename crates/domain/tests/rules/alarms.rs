@@ -61,7 +61,7 @@ fn one_all_clear_follows_a_mailed_alarm_and_does_not_reset_the_day() {
 }
 
 #[test]
-fn the_row_stays_small_and_only_a_node_reports() {
+fn at_most_256_mailed_alarms_are_remembered_and_only_a_node_may_report_one() {
     let mut shop = Shop::empty();
     for node in 0..300 {
         report(&mut shop, raised("disk_low", &format!("n{node}")));

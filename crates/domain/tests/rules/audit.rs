@@ -47,7 +47,7 @@ fn staff_are_in_the_log_with_what_they_did_and_customers_are_not() {
 }
 
 #[test]
-fn only_a_node_enters_an_automatic_change_and_it_enters_no_other() {
+fn only_a_node_may_log_an_automatic_cluster_change_and_it_may_not_log_a_manual_one() {
     let mut shop = Shop::with_sale(3);
     let change = |request| Action::ClusterChange(ClusterChange { request });
     let moved = || change(ClusterRequest::Automatic(AutomaticChange::Move(2)));
@@ -77,7 +77,7 @@ fn is_removed_after(requests: &[(i64, &ClusterRequest)]) -> bool {
 }
 
 #[test]
-fn a_removal_by_staff_is_told_from_the_removal_for_a_repair() {
+fn a_member_removed_by_staff_is_distinguished_from_one_removed_for_repair() {
     use ClusterRequest::{Automatic, RemoveMember, ReplaceMember};
     let repair = &Automatic(AutomaticChange::RemoveDamaged(3));
     let join = |id, name: &str| Automatic(AutomaticChange::Join { id, name: name.to_owned() });
@@ -95,7 +95,7 @@ fn a_removal_by_staff_is_told_from_the_removal_for_a_repair() {
 }
 
 #[test]
-fn a_reveal_changes_nothing_but_the_log_and_says_why() {
+fn revealing_personal_data_writes_only_an_audit_entry_with_the_reason() {
     let mut shop = Shop::with_sale(3);
     let order = shop.order(1, S, 1);
     let step = shop.ask(SUPPORT, reveal(1, 40));
@@ -114,7 +114,7 @@ fn a_reveal_changes_nothing_but_the_log_and_says_why() {
 }
 
 #[test]
-fn an_export_of_addresses_is_one_entry_that_says_which_and_why() {
+fn an_address_export_writes_one_audit_entry_with_its_filter_and_reason() {
     let mut shop = Shop::with_sale(3);
     let export = |orders: &str, bytes| {
         let orders = orders.to_owned();

@@ -310,7 +310,7 @@ fn require_kept_promises(before: &Memory, shop: &Shop) -> Verdict {
 }
 
 #[test]
-fn everybody_is_told_whatever_staff_change_in_a_drop() {
+fn affected_buyers_are_notified_of_every_staff_change_to_a_drop() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     let count = |what, times| *met.borrow_mut().entry(what).or_default() += times;
     let property = |(has_draw, early, late): (bool, Vec<Step>, Vec<Step>)| {

@@ -22,7 +22,7 @@ use crate::shop::*;
 
 /// Rule D1.
 #[test]
-fn one_log_entry_decides_everything() {
+fn an_order_its_stock_usage_and_receipt_are_written_by_one_log_entry() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let changes = &decision.changes;
@@ -145,7 +145,7 @@ fn hold_ends_exactly_once() {
 }
 
 #[test]
-fn staff_order_for_a_customer_by_the_customers_rules() {
+fn an_order_that_staff_place_for_a_customer_is_subject_to_that_customers_limits() {
     let mut shop = Shop::with_sale(2);
     assert_eq!(shop.refused(customer(7), order_for(7, 1, &[(S, 1)])), Refusal::PermissionDenied);
     let order = order_in(shop.done(SUPPORT, order_for(7, 1, &[(S, 1)])));
@@ -164,7 +164,7 @@ fn staff_order_for_a_customer_by_the_customers_rules() {
 
 /// Rule D8.
 #[test]
-fn own_hold_never_competes() {
+fn a_second_order_of_a_sale_is_refused_while_the_buyers_own_hold_lasts() {
     let mut shop = Shop::with_sale(1);
     let order = shop.order(1, S, 1);
     let refusal = shop.refused(customer(1), order_of(2, &[(P, 1), (S, 1)]));
@@ -208,7 +208,7 @@ fn a_short_pool_expires_its_own_overdue_orders_behind_any_backlog() {
 }
 
 #[test]
-fn a_short_pool_expires_no_more_than_it_must() {
+fn a_pool_short_of_stock_expires_only_as_many_overdue_orders_as_needed() {
     let mut shop = with_other_backlog();
     let allot = SaleAllot { id: SALE, allotment: Allotment::UpFromNew, quantity: 1, note: None };
     shop.now = 1;
@@ -287,7 +287,7 @@ fn a_return_window_is_over_at_its_end_behind_any_backlog() {
 }
 
 #[test]
-fn a_timer_on_a_product_is_forgotten() {
+fn a_tick_clears_a_stray_timer_on_a_product() {
     let mut shop = Shop::with_product();
     let mut product = (*shop.memory.product(PRODUCT).unwrap()).clone();
     product.due_at = Some(Millis::new(0));
@@ -339,7 +339,7 @@ fn ledger_rebuilds_every_balance() {
 
 /// Rule D11.
 #[test]
-fn every_payment_report_takes_one_path() {
+fn a_payment_has_the_same_effect_whether_staff_or_a_provider_report_it() {
     let mut outside = Shop::with_sale(1);
     let mut provider = Shop::with_sale(1);
     outside.order(1, S, 1);
@@ -423,7 +423,7 @@ fn with_backlog(orders: u128) -> Shop {
 
 /// Rule D14.
 #[test]
-fn work_is_bounded() {
+fn a_backlog_of_expiries_is_split_over_ticks_with_a_bounded_number_of_changes() {
     let mut shop = with_backlog(60);
     let tick = Command::by_node(Action::Tick(Tick));
     let mut ticks = 0;
@@ -447,7 +447,7 @@ fn work_is_bounded() {
 /// The largest steps of level 2: a return of 20 lines on closed sales, or of all but one, with a mail
 /// and a refund.
 #[test]
-fn returns_by_timer_fit_their_bound() {
+fn the_largest_timer_driven_return_stays_within_the_change_limit_of_a_step() {
     for final_lines in [0, 1] {
         let mut shop = Shop::at(Level::SECOND);
         let user = UserId::new(1);
@@ -575,7 +575,7 @@ fn early_refusal_of_general_stock_waits_for_whatever_is_due() {
 }
 
 #[test]
-fn early_refusal_knows_that_a_sale_is_over_by_its_time() {
+fn early_refusal_reports_sale_closed_from_the_closing_time_on() {
     let mut shop = Shop::with_product();
     let closes_at = Some(Millis::new(MINUTE));
     shop.done(STAFF, Action::SaleCreate(SaleCreate { closes_at, ..sale_of(SALE, 5) }));
@@ -614,7 +614,7 @@ fn early_refusal_waits_for_a_return_that_is_due() {
 /// Story: the timers of yesterday's orders are due while today's sale sells out, and every loser had
 /// to go through the log.
 #[test]
-fn early_refusal_does_not_wait_for_what_gives_nothing_to_the_sale() {
+fn early_refusal_ignores_due_timers_that_cannot_release_units_to_the_sale() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.done(STAFF, paid_outside(1));
@@ -651,7 +651,7 @@ fn early_refusal_takes_the_later_of_log_time_and_the_clock_but_closes_by_log_tim
 
 /// Story: a stranger could have 20 invented ids per order written to every log.
 #[test]
-fn early_refusal_knows_what_does_not_exist_and_what_is_no_order() {
+fn early_refusal_rejects_unknown_targets_and_invalid_orders() {
     let shop = Shop::with_sale(1);
     let mut ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let mut early = |change: fn(&mut OrderCreate)| {
@@ -673,7 +673,7 @@ fn early_refusal_knows_what_does_not_exist_and_what_is_no_order() {
 
 /// What is due rides along with the next command, and is the node's doing.
 #[test]
-fn the_ledger_names_who_asked() {
+fn the_ledger_attributes_a_hold_to_its_buyer_and_an_expiry_to_the_node() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;

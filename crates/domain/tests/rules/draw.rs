@@ -142,7 +142,7 @@ fn entering_again_gives_the_same_leaf_until_the_freeze() {
 }
 
 #[test]
-fn only_the_announced_randomness_draws_and_only_once() {
+fn a_draw_accepts_only_the_announced_randomness_and_runs_only_once() {
     let mut shop = shop_with(1, fixture::local_draw());
     assert_eq!(shop.code(Actor::Node, Action::DrawThrow(fixture::throw(SALE))), "sale_not_open");
     shop.now = MINUTE;
@@ -184,7 +184,7 @@ fn at_level_2_the_first_entry_fixes_the_draw_and_its_opening() {
 }
 
 #[test]
-fn a_paced_line_has_no_second_with_more_turns_and_keeps_its_version() {
+fn promotions_never_exceed_the_pace_and_leave_the_sales_version_unchanged() {
     let mut shop = shop_with(100, Admission { per_second: Some(10), ..fixture::local_draw() });
     for id in 1..=30 {
         enters(&mut shop, id, 1);

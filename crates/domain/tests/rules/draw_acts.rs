@@ -418,7 +418,7 @@ fn every_command_of_staff_is_classified() {
 }
 
 #[test]
-fn a_pause_over_the_opening_and_units_that_come_only_after_the_order_is_known_are_acts() {
+fn pausing_over_the_opening_and_adding_units_only_after_the_shuffle_are_interventions() {
     let mut drop = collecting();
     drop.shop.done(STAFF, pause(SALE));
     assert_eq!(drop.throw().shop.memory.get::<DrawActs>(SALE).unwrap().total(), 1);
@@ -461,7 +461,7 @@ fn an_edit_that_would_end_places_is_refused() {
 
 /// The limit of 3 spans both sizes, so one unit of the other size cuts this entrant's share from 3 to 2.
 #[test]
-fn an_order_that_staff_place_for_another_size_is_an_act() {
+fn an_order_that_staff_place_for_another_variant_is_reported_as_an_intervention() {
     let mut shop = crate::changed_drop::shop(true);
     let [small, large] = shop.sale().extra.variants[..] else { panic!("two sizes") };
     let units = |allotment, quantity| {

@@ -196,7 +196,7 @@ fn an_honest_draw_has_no_intervention() {
 }
 
 #[test]
-fn blocking_the_leaders_shows_although_they_are_unblocked() {
+fn blocking_the_top_entrants_is_reported_even_after_they_are_unblocked() {
     let mut drop = Drop::paused(1, 4);
     (0..3).for_each(|place| drop.block(place, true));
     drop.warned(resume(SALE), &["removed_by_shop"]);
@@ -205,7 +205,7 @@ fn blocking_the_leaders_shows_although_they_are_unblocked() {
 }
 
 #[test]
-fn a_winner_who_is_kept_from_paying_was_removed() {
+fn a_winner_who_is_kept_from_paying_is_reported_as_removed_by_the_shop() {
     let mut drop = Drop::drawn(2, 3);
     for place in [0, 1] {
         drop.block(place, true);
@@ -226,7 +226,7 @@ fn a_winner_who_is_kept_from_paying_was_removed() {
 }
 
 #[test]
-fn canceling_refunding_or_failing_winners_shows() {
+fn canceling_refunding_or_failing_a_winners_order_is_reported_as_a_removal() {
     let mut drop = Drop::drawn(1, 4);
     let removed = &["removed_by_shop"];
     drop.warned(Action::OrderCancel(OrderCancel { id: drop.won(0).id }), removed);
@@ -243,7 +243,7 @@ fn canceling_refunding_or_failing_winners_shows() {
 }
 
 #[test]
-fn units_that_are_taken_out_go_past_those_who_wait_and_later_draws_say_so() {
+fn units_withdrawn_while_entrants_wait_are_reported_and_later_reports_link_to_the_draw() {
     let mut drop = Drop::paused(3, 4);
     let before = SaleId::new(2);
     let after = SaleId::new(3);
@@ -263,7 +263,7 @@ fn units_that_are_taken_out_go_past_those_who_wait_and_later_draws_say_so() {
 }
 
 #[test]
-fn erasing_or_removing_all_entrants_shows_although_nobody_waits() {
+fn erasing_or_removing_all_entrants_is_reported_even_though_nobody_is_left_waiting() {
     let emptied = || {
         let mut drop = Drop::paused(1, 2);
         drop.warned(erase(drop.order[0]), &["removed_by_shop"]);

@@ -152,7 +152,7 @@ fn prices_and_stock_of_a_product_are_bounded() {
 }
 
 #[test]
-fn nothing_moves_where_there_is_nothing_to_move() {
+fn a_product_or_sale_with_zero_units_writes_no_ledger_movement() {
     let mut shop = Shop::with_product();
     let before = shop.memory.ledger().count();
     done(&mut shop, product(|p| p.stock = 0));
@@ -347,7 +347,7 @@ fn reports_of_a_provider_are_bounded() {
 }
 
 #[test]
-fn a_line_takes_up_to_its_most() {
+fn a_line_accepts_the_maximum_quantity_and_refuses_more() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     assert_eq!(shop.code(customer(1), order_of(1, &[(P, LINE_QUANTITY_MAX)])), "done");

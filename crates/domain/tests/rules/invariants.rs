@@ -81,7 +81,7 @@ fn units_from_nowhere_are_found() {
 
 /// Rule S1.
 #[test]
-fn no_account_gives_what_it_has_not() {
+fn a_movement_that_would_underflow_or_overflow_a_balance_is_rejected() {
     let movement = |from, to| Movement { from, to, quantity: 2, reason: Reason::Hold };
     let some = Balances { available: 1, held: u64::MAX, ..Balances::default() };
     assert_eq!(some.after(movement(UnitState::Available, UnitState::Sold)), None);
@@ -167,7 +167,7 @@ fn oversold_units_are_found() {
 
 /// Rule S9.
 #[test]
-fn a_released_order_that_holds_again_is_found() {
+fn a_released_order_that_is_pending_again_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 3);
     order.status = Status::PaymentPending;
@@ -229,7 +229,7 @@ fn an_unpaid_payment_of_a_paid_order_is_found() {
 
 /// Rule S11.
 #[test]
-fn money_kept_for_nothing_is_found() {
+fn a_refunded_capture_of_a_sold_order_and_an_unrefunded_duplicate_are_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     // Paid outside: no provider has to be asked.
@@ -254,7 +254,7 @@ fn with_a_line() -> Memory {
 
 /// Rule S8.
 #[test]
-fn a_waiting_customer_beside_a_unit_is_found() {
+fn an_available_unit_while_a_customer_waits_is_detected() {
     let mut memory = with_a_line();
     let mut pool = *memory.pool(S).unwrap();
     pool.balances.available += 1;
@@ -268,7 +268,7 @@ fn a_waiting_customer_beside_a_unit_is_found() {
 
 /// Rule S12.
 #[test]
-fn a_line_behind_a_closed_sale_is_found() {
+fn a_waitlist_left_on_a_closed_sale_is_detected() {
     let mut memory = with_a_line();
     let mut sale = (*memory.sale(SALE).unwrap()).clone();
     sale.closed = true;
@@ -329,7 +329,7 @@ fn a_wrong_count_and_a_second_place_are_found() {
 
 /// Rule E1.
 #[test]
-fn a_forgotten_or_needless_call_is_found() {
+fn a_missing_or_needless_provider_call_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     order.payment.has_news = true;

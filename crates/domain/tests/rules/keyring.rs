@@ -109,7 +109,7 @@ fn only_nodes_report_and_only_admins_change() {
 }
 
 #[test]
-fn a_report_says_all_that_a_node_has() {
+fn a_nodes_report_replaces_the_list_of_key_versions_that_it_holds() {
     let mut shop = with_two_versions();
     shop.done(Actor::Node, report(2, &[2, 7]));
     let expected = vec![

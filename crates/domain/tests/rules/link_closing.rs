@@ -56,7 +56,7 @@ fn holds_after(shop: &mut Shop, minutes: i64) -> bool {
 }
 
 #[test]
-fn our_own_backlog_frees_no_unit() {
+fn the_timeout_for_closing_a_link_starts_at_the_first_attempt_not_while_it_is_queued() {
     let mut shop = closing_at(Level::NEWEST);
     assert!(holds_after(&mut shop, 90));
     report(&mut shop, 0, Attempt::Begun);

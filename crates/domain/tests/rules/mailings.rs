@@ -161,7 +161,7 @@ fn a_newer_notice_replaces_the_mails_of_one_that_is_not_sent() {
 }
 
 #[test]
-fn a_fee_that_goes_back_up_reaches_those_who_were_told_of_the_lower_one() {
+fn raising_a_fee_again_notifies_buyers_who_were_mailed_the_lower_fee() {
     let mut shop = crowd(0, 100);
     let set_fee = |shop: &mut Shop, fee| {
         let shipping = vec![ShippingRule { countries: vec![None], fee: won(fee), free_from: None }];
@@ -179,7 +179,7 @@ fn a_fee_that_goes_back_up_reaches_those_who_were_told_of_the_lower_one() {
 }
 
 #[test]
-fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_person_once() {
+fn a_call_off_cancels_unshipped_orders_despite_a_full_outbox_and_mails_everyone_once() {
     let mut shop = crowd(200, 600);
     let id = Content::CalledOff(String::new()).notice_id(S);
     for number in 1..=150 {

@@ -170,7 +170,7 @@ impl Pair {
 }
 
 #[test]
-fn the_wait_after_a_poll_does_not_delay_the_call_that_has_replaced_it() {
+fn the_retry_delay_of_a_poll_does_not_delay_the_call_that_replaced_it() {
     let mut pair = Pair::new();
     for step in [Move::Order, Move::Click, Move::Call] {
         pair.make(step, 0);
@@ -189,7 +189,7 @@ fn the_wait_after_a_poll_does_not_delay_the_call_that_has_replaced_it() {
 }
 
 #[test]
-fn what_is_paid_there_and_not_flagged_is_sold_here_and_no_order_has_two_payable_links() {
+fn unflagged_paid_links_match_paid_orders_and_no_order_has_two_payable_links() {
     let moves = prop_oneof![
         4 => Just(Move::Order),
         6 => Just(Move::Click),

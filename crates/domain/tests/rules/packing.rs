@@ -111,7 +111,7 @@ fn after_a_rejected_request_only_staff_can_cancel() {
 }
 
 #[test]
-fn a_granted_request_counts_as_left_in_a_draw() {
+fn a_granted_cancellation_request_counts_as_the_winner_leaving_not_as_an_intervention() {
     for is_refund in [false, true] {
         let mut drop = Drop::drawn(1, 3);
         let order = drop.won(0);

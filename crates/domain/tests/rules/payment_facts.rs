@@ -148,7 +148,7 @@ fn an_authorisation_counts_as_the_confirmation_that_may_follow_it() {
 }
 
 #[test]
-fn a_hold_with_an_intent_gets_one_last_look() {
+fn an_order_with_a_stripe_payment_intent_gets_a_final_lookup_before_it_expires() {
     let mut shop = chosen(Provider::Stripe);
     assert_eq!(at(&mut shop, PAY_WITHIN).status, Status::PaymentPending);
     let nothing = found_nothing(&shop, false);
@@ -185,7 +185,7 @@ fn an_attempt_that_is_closed_here_is_followed_up_at_its_own_provider() {
 }
 
 #[test]
-fn news_during_a_check_leads_to_another() {
+fn a_provider_callback_during_a_lookup_triggers_another_lookup() {
     let mut shop = paid();
     shop.done(Actor::Node, report(1, ProviderReport::News));
     let outdated = found_nothing(&shop, false);

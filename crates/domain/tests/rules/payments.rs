@@ -60,7 +60,7 @@ fn another_customers_payment_is_not_found() {
 }
 
 #[test]
-fn fence_refuses_after_pay_by() {
+fn a_payment_cannot_begin_after_pay_by() {
     let mut shop = shop_with(Provider::Sandbox);
     shop.now = PAY_WITHIN;
     let refusal = shop.refused(customer(1), begin(1, PRICE));
@@ -69,7 +69,7 @@ fn fence_refuses_after_pay_by() {
 }
 
 #[test]
-fn fence_extends_at_most_120_s() {
+fn beginning_a_payment_extends_pay_by_by_at_most_120_seconds() {
     let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.done(customer(1), begin(1, PRICE));
     assert_eq!(shop.row(1).pay_by, Some(Millis::new(PAY_WITHIN)), "there is time enough");
@@ -129,7 +129,7 @@ fn an_order_is_not_canceled_while_a_provider_takes_the_money() {
 /// The hold ends although nobody knows what became of the money; whatever the provider says later,
 /// no money stays without units.
 #[test]
-fn an_unknown_outcome_is_looked_up_until_somebody_knows() {
+fn an_unknown_payment_outcome_is_still_looked_up_after_the_order_expires() {
     for is_captured in [true, false] {
         let mut shop = shop_with(Provider::Sandbox);
         shop.done(customer(1), begin(1, PRICE));
@@ -212,7 +212,7 @@ fn a_change_of_mind_releases_the_money_that_was_set_aside() {
 }
 
 #[test]
-fn news_of_a_provider_only_leads_to_a_lookup() {
+fn provider_callbacks_trigger_one_lookup_and_change_no_status() {
     let mut shop = shop_at(Level::FIRST, Provider::Toss);
     let before = shop.row(1);
     for _ in 0..3 {
@@ -229,7 +229,7 @@ fn news_of_a_provider_only_leads_to_a_lookup() {
 /// Story: a provider was asked again and again, because it said of a canceled payment that it was
 /// canceled, and that ended no look.
 #[test]
-fn a_look_ends_with_whatever_the_provider_says() {
+fn a_lookup_of_a_canceled_payment_is_not_repeated_after_the_provider_reports_a_decline() {
     for is_final in [true, false] {
         let mut shop = shop_at(Level::FIRST, Provider::Toss);
         shop.cancel(1);
@@ -243,7 +243,7 @@ fn a_look_ends_with_whatever_the_provider_says() {
 
 /// Stripe calls the same money `ch_...` too: its own report would count as a second payment.
 #[test]
-fn money_of_stripe_is_known_by_its_payment_intent() {
+fn resolving_a_stripe_payment_requires_a_payment_intent_id_not_a_charge_id() {
     let mut shop = shop_with(Provider::Stripe);
     let resolve = |provider_ref: &str| {
         let resolution = Resolution::Captured { provider_ref: provider_ref.into(), amount: PRICE };
@@ -256,7 +256,7 @@ fn money_of_stripe_is_known_by_its_payment_intent() {
 }
 
 #[test]
-fn staff_close_what_nobody_can_tell() {
+fn an_admin_can_manually_resolve_a_payment_or_refund_with_an_unknown_outcome() {
     let resolve = |resolution| {
         let reason = Sealed(vec![7; 3]);
         Action::PaymentResolve(PaymentResolve { order: oid(1), resolution, reason })
@@ -318,7 +318,7 @@ fn a_call_that_failed_stays_due() {
 }
 
 #[test]
-fn providers_take_only_amounts_that_they_count_as_we_do() {
+fn a_provider_accepts_only_currencies_and_amounts_that_it_can_charge_exactly() {
     let takes =
         |provider: Provider, amount, code| provider.takes(amount, Currency::new(code).unwrap());
     for (amount, code, toss, stripe) in [

@@ -40,7 +40,7 @@ fn units_go_back_to_the_identity_that_they_were_counted_for() {
 }
 
 #[test]
-fn erasure_gives_no_second_entry_and_closing_forgets_everybody() {
+fn erasure_does_not_allow_a_second_entry_and_closing_the_sale_deletes_all_identities() {
     let mut shop = shop_with(MINUTE, Admission { limit_by: BY_CLAIM, ..fixture::local_draw() });
     for id in 1..=40 {
         shop.done(customer(id.into()), enter(id.into(), S, 1, person(id)));
@@ -88,7 +88,7 @@ fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_when_that_ends() 
 }
 
 #[test]
-fn a_use_serves_the_owner_of_its_entry_and_no_reinstatement_beside_it() {
+fn reinstatement_is_refused_once_another_buyer_has_taken_the_access_codes_only_use() {
     let mut shop = shop_with(MINUTE, Admission::default());
     let id = SaleId::new(2);
     let admission = Admission { needs_code: true, ..Admission::default() };

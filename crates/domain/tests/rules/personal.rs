@@ -169,7 +169,7 @@ fn collect(directory: &Path, found: &mut BTreeSet<(String, String)>) {
 }
 
 #[test]
-fn types_personal_fields_are_sealed() {
+fn every_stored_text_field_is_sealed_or_listed_as_not_personal() {
     let mut found = BTreeSet::new();
     collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut found);
     let known = PLAIN.iter().map(|(folder, field, _)| ((*folder).to_owned(), (*field).to_owned()));
@@ -185,7 +185,7 @@ fn types_personal_fields_are_sealed() {
 }
 
 #[test]
-fn plain_text_is_found_in_every_form() {
+fn the_source_scan_finds_plain_text_fields_of_every_type() {
     let code = "
 #[derive(Serialize, Deserialize)]
 pub struct Person {

@@ -147,7 +147,7 @@ fn releases_and_holds_add_up_in_any_order() {
 }
 
 #[test]
-fn there_is_no_second_copy_of_stock() {
+fn a_stock_adjustment_adds_to_the_current_balance_and_keeps_held_units() {
     // The cache was refilled from a number read before a decrement. Here new units are added to
     // what is there, and nothing is ever set.
     let mut shop = Shop::with_sale(2);
@@ -329,7 +329,7 @@ fn accounts_equal_ledger() {
 }
 
 #[test]
-fn decline_reaches_the_order() {
+fn a_declined_payment_marks_both_the_payment_and_the_order_as_failed() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let decision = shop.ask(Actor::Node, declined(1));
@@ -416,7 +416,7 @@ fn ticks_from_two_leaders_are_harmless() {
 }
 
 #[test]
-fn a_window_is_a_range_of_instants() {
+fn a_sale_opens_and_closes_at_its_exact_times_and_an_empty_window_is_refused() {
     let mut shop = Shop::with_product();
     let mut ask = sale_of(SALE, 1);
     ask.opens_at = Millis::new(10);
@@ -580,7 +580,7 @@ fn unpaid_orders_of_one_customer_are_bounded() {
 }
 
 #[test]
-fn out_of_stock_follows_units() {
+fn a_sale_is_sold_out_at_zero_units_and_open_again_when_one_is_released() {
     let mut shop = Shop::with_sale(2);
     let phase = |shop: &Shop| {
         let sale = shop.sale();
@@ -597,7 +597,7 @@ fn out_of_stock_follows_units() {
 }
 
 #[test]
-fn reads_show_window_and_phase() {
+fn the_phase_of_a_sale_follows_from_its_window_flags_and_stock() {
     let mut shop = Shop::with_product();
     let ask = SaleCreate {
         opens_at: Millis::new(10),
@@ -623,7 +623,7 @@ fn reads_show_window_and_phase() {
 }
 
 #[test]
-fn lost_race_is_sold_out() {
+fn buyers_who_lose_the_race_for_the_last_unit_get_sold_out() {
     let mut shop = Shop::with_sale(1);
     let outcomes: Vec<_> =
         (1..=5).map(|id| shop.code(customer(id), order_of(id, &[(S, 1)]))).collect();
@@ -812,7 +812,7 @@ fn allotments_move_units_between_a_sale_and_its_product() {
 }
 
 #[test]
-fn a_closed_sale_hands_on_whatever_comes_back() {
+fn units_returned_to_a_closed_sale_move_to_the_products_general_stock() {
     let mut shop = Shop::with_sale(3);
     shop.order(1, S, 1);
     shop.order(2, S, 1);

@@ -139,7 +139,7 @@ fn a_repeated_command_gets_the_first_outcome() {
 
 /// Rule P3.
 #[test]
-fn a_state_rebuilt_at_any_point_decides_alike() {
+fn a_state_rebuilt_from_changes_at_any_point_makes_the_same_decisions() {
     let mut runner = TestRunner::new(config());
     let cut = any::<prop::sample::Index>();
     let property = |(steps, cut): (Vec<Step>, prop::sample::Index)| {
@@ -429,7 +429,7 @@ fn mixed_orders_transfers_and_withdrawals_agree_with_a_naive_model() {
 
 /// Rule N1.
 #[test]
-fn nothing_changes_for_a_buyer_in_silence() {
+fn a_buyer_is_notified_of_every_change_that_affects_them() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     try_each(prop_oneof![2 => level_3_steps(), 1 => level_4_steps()], |steps| {
         let mut run = Run::new();

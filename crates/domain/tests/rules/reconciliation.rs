@@ -15,7 +15,7 @@ fn row(done: Done) -> Reconciliation {
 }
 
 #[test]
-fn a_report_is_wanted_until_one_began_later() {
+fn a_reconciliation_request_stays_open_until_a_run_that_began_after_it_reports() {
     let mut shop = Shop::with_sale(1);
     shop.now = DAY + 5;
     let asked = row(shop.done(ADMIN, reconcile(1)));
@@ -27,7 +27,7 @@ fn a_report_is_wanted_until_one_began_later() {
 }
 
 #[test]
-fn only_staff_who_resolve_payments_ask_and_only_about_days_that_have_begun() {
+fn requesting_a_reconciliation_needs_permission_and_a_day_that_has_begun() {
     let mut shop = Shop::with_sale(1);
     for actor in [customer(1), SUPPORT, STAFF] {
         assert_eq!(shop.code(actor, reconcile(0)), "permission_denied");

@@ -377,7 +377,7 @@ impl KindVisitor for Compare<'_> {
 }
 
 #[test]
-fn a_row_of_any_kind_says_what_the_row_says() {
+fn every_row_keeps_its_key_stamp_and_indexes_when_converted_to_any_row() {
     let memory = one_of_each();
     for table in TABLES {
         assert_eq!(visit_kind(table.table, Compare(&memory)), Some(()));

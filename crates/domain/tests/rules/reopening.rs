@@ -69,7 +69,7 @@ fn only_one_attempt_runs_and_only_while_the_shop_is_on_hold() {
 }
 
 #[test]
-fn a_shop_that_opens_without_a_comparison_owes_one() {
+fn a_shop_that_reopens_without_a_comparison_is_marked_as_uncompared() {
     for steps in [&[][..], &[Begin], &[Begin, Compare, Abort]] {
         let mut shop = on_hold(Level::NEWEST);
         assert!(steps.iter().all(|step| takes(&mut shop, 1, *step)));

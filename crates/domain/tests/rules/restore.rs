@@ -32,7 +32,7 @@ fn units_of_a_sale_that_closes_are_not_sold_before_the_release() {
 }
 
 #[test]
-fn below_level_6_holds_that_expire_go_to_the_line_only_at_the_release() {
+fn below_level_6_units_of_expired_holds_reach_the_waitlist_only_when_the_shop_reopens() {
     let mut shop = sold_out_at(Level::FIFTH, 2);
     shop.done(customer(10), join(10, S, 1));
     // They are due already when the shop is restored.
@@ -152,7 +152,7 @@ fn a_paused_sale_that_opened_in_the_lost_time_is_not_drawn() {
 }
 
 #[test]
-fn the_line_hears_nothing_of_a_product_that_is_withdrawn_only_while_the_shop_is_closed() {
+fn discontinuing_a_product_only_while_the_shop_is_closed_does_not_mail_its_waitlist() {
     let mut shop = sold_out(1);
     shop.done(customer(10), join(10, S, 1));
     shop.done(RESTORE, HOLD);

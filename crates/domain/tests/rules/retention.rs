@@ -135,7 +135,7 @@ fn an_entry_that_is_left_empty_is_deleted() {
 }
 
 #[test]
-fn facts_may_leave_before_the_receipt() {
+fn events_can_expire_before_the_receipt_of_the_same_entry() {
     let settings = Settings { event_retention_ms: HOUR, ..Settings::default() };
     let (mut shop, [paused, refused]) = with_two_entries(settings);
     shop.now = HOUR;
@@ -175,7 +175,7 @@ fn a_receipt_stays_until_its_own_end_when_the_setting_is_shortened() {
 
 /// Otherwise every decision without a key would want a Tick for itself.
 #[test]
-fn a_decision_without_a_receipt_wants_no_tick() {
+fn a_decision_without_a_receipt_does_not_make_a_tick_due() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);

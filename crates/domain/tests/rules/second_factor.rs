@@ -109,7 +109,7 @@ fn last_audited(shop: &Shop) -> (UserId, String, String) {
 }
 
 #[test]
-fn a_setup_counts_once_its_own_secret_has_given_a_code_in_time() {
+fn a_setup_must_be_confirmed_within_30_minutes_with_a_code_from_its_own_secret() {
     let mut shop = with_ann();
     shop.done(own(1), begin_setup(ANN));
     shop.done(Actor::Anyone, open_session(2, 1, 1));
@@ -149,7 +149,7 @@ fn each_code_opens_one_session() {
 }
 
 #[test]
-fn wrong_codes_wait_whatever_the_device_and_the_password() {
+fn wrong_codes_throttle_logins_even_on_a_known_device_or_after_a_password_reset() {
     let mut shop = with_factor();
     for device in [Device::Unknown, Device::Known].repeat(3) {
         assert_eq!(log_in_from(&mut shop, 2, device, CheckedCode::Wrong), INVALID);
@@ -172,7 +172,7 @@ fn wrong_codes_wait_whatever_the_device_and_the_password() {
 }
 
 #[test]
-fn removing_it_takes_the_password_and_a_code() {
+fn removing_the_second_factor_requires_the_password_and_a_code() {
     let mut shop = with_factor();
     assert_eq!(shop.code(own(1), remove(2, recovery(1))), "login_refused");
     assert_eq!(shop.code(own(1), remove(1, recovery(9))), INVALID);
@@ -198,7 +198,7 @@ fn an_admin_resets_the_factor_of_someone_else() {
 }
 
 #[test]
-fn a_mandatory_factor_holds_back_later_logins_only() {
+fn making_the_second_factor_mandatory_restricts_only_sessions_opened_afterwards() {
     let mut shop = with_ann();
     let key = ApiKeyId::new(1);
     let scopes = Scopes::default().with(Permission::SettingsWrite);

@@ -42,7 +42,7 @@ fn wait(shop: &mut Shop, span_ms: i64) {
 }
 
 #[test]
-fn each_way_of_going_on_gives_the_full_time_from_the_placing() {
+fn every_kind_of_commitment_extends_a_short_hold_to_the_full_time_to_pay() {
     let order = oid(1);
     let transfer = TransferAdd {
         order,
@@ -74,7 +74,7 @@ fn each_way_of_going_on_gives_the_full_time_from_the_placing() {
 }
 
 #[test]
-fn an_idle_click_expires_and_its_reinstatement_has_the_full_time() {
+fn an_uncommitted_reservation_expires_and_its_reinstatement_gets_the_full_time_to_pay() {
     let mut shop =
         shop_with(SettingsExtra { commit_within_ms: Some(5 * MINUTE), ..SettingsExtra::default() });
     hold(&mut shop, 1);

@@ -236,7 +236,7 @@ fn refunds_never_give_back_more_tax_than_was_charged_and_all_of_it_in_the_end() 
 }
 
 #[test]
-fn a_unit_gives_back_its_own_rate_and_an_amount_all_that_are_left() {
+fn a_unit_refund_uses_its_own_tax_rate_and_an_amount_is_split_over_the_remaining_rates() {
     let mut shop = ordered([(11_900, 1_900, 1), (10_700, 700, 1), (10_000, 0, 1)], 0);
     let order = shop.pay(1);
     // The fee of 490 is 258 at 19 % and 232 at 7 %.

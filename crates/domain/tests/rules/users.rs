@@ -215,7 +215,7 @@ fn codes_are_sent_once_a_minute_and_five_times_an_hour() {
 }
 
 #[test]
-fn an_address_with_an_account_is_told_by_mail_and_the_asker_is_not() {
+fn sign_up_with_a_registered_address_mails_its_owner_and_reveals_nothing_to_the_caller() {
     let mut shop = with_user();
     shop.now = HOUR;
     let known = shop.ask(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5)).outcome;
@@ -564,7 +564,7 @@ fn wrong_passwords_have_to_wait_from_the_sixth_on() {
 
 /// Story: anybody could keep the owner of an address out of a sale, by guessing their password.
 #[test]
-fn throttle_spares_known_device() {
+fn wrong_passwords_from_unknown_devices_do_not_throttle_a_known_device() {
     let mut shop = with_user();
     let by_owner = |action| match action {
         Action::SessionOpen(ask) => {
@@ -852,7 +852,7 @@ fn newcomer(number: u8, key: u8, external: Option<u8>) -> NewCustomer {
 }
 
 #[test]
-fn the_first_order_of_a_shops_own_user_leaves_their_key_and_name_behind() {
+fn the_first_order_of_an_external_user_stores_their_data_key_and_name() {
     let mut shop = Shop::with_sale(2);
     let ask = |shop: &mut Shop, id, newcomer| {
         let newcomer = Some(Box::new(newcomer));
@@ -900,7 +900,7 @@ fn erasing_a_shops_own_user_drops_their_key_and_name() {
 }
 
 #[test]
-fn what_is_over_is_dropped_by_a_tick() {
+fn a_tick_deletes_expired_sessions_and_email_codes() {
     let mut shop = with_user();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 2, 5));
     shop.now = 8 * DAY;
@@ -1011,7 +1011,7 @@ fn a_profile_is_changed_as_a_whole_and_nothing_is_lost() {
 }
 
 #[test]
-fn an_effect_keeps_its_id() {
+fn reusing_an_effect_id_is_refused() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     assert_eq!(shop.refused(Actor::Anyone, send_code(CodePurpose::SignUp, 2, 5)), Refusal::IdInUse);

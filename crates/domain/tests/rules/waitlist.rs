@@ -204,7 +204,7 @@ fn position_never_grows() {
 }
 
 #[test]
-fn nobody_new_gets_what_somebody_waits_for() {
+fn waiting_customers_are_served_before_a_new_buyer() {
     let mut shop = sold_out(1);
     // More than one log entry serves.
     for id in 100..=169 {
@@ -351,7 +351,7 @@ fn an_ended_place_keeps_no_address_and_is_dropped_after_thirty_days() {
 
 /// What a purchase reads and writes where nobody waits: nothing of waitlists.
 #[test]
-fn a_purchase_without_a_line_costs_nothing_more() {
+fn a_purchase_reads_and_writes_no_waitlist_rows_when_nobody_waits() {
     let mut shop = sold_out(1);
     add(&mut shop, S, 1);
     let view = Counting::new(&shop.memory);
@@ -366,7 +366,7 @@ fn a_purchase_without_a_line_costs_nothing_more() {
 }
 
 #[test]
-fn a_newcomer_is_told_early_only_what_the_log_would_say() {
+fn a_new_buyer_is_not_refused_early_if_units_will_remain_after_serving_the_waitlist() {
     let mut shop = sold_out(1);
     for id in 100..=169 {
         shop.done(customer(id), join(id, S, 1));

@@ -78,7 +78,7 @@ fn a_webhook_begins_with_what_happens_after_it_was_made() {
 }
 
 #[test]
-fn a_report_counts_once() {
+fn a_repeated_delivery_report_changes_nothing() {
     let mut shop = shop();
     let mut report = round(&shop, vec![attempt(0, None)], RoundEnd::Fine);
     report.after.revision = Revision::new(900);
@@ -119,7 +119,7 @@ fn events_are_sent_again_from_where_staff_say_whatever_the_leader_does_meanwhile
 }
 
 #[test]
-fn failures_wait_and_three_days_of_them_disable_a_webhook() {
+fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
     let mut shop = shop();
     fail(&mut shop);
     let first = progress(&shop);
@@ -223,7 +223,7 @@ fn a_webhook_that_was_removed_is_gone_for_everybody() {
 }
 
 #[test]
-fn what_no_node_would_propose_is_refused() {
+fn malformed_webhook_commands_and_delivery_reports_are_refused() {
     let mut shop = shop();
     let right = create(2);
     let many = vec!["order.paid".to_owned(); 101];

@@ -54,7 +54,7 @@ fn a_quantity_is_set_not_added() {
 }
 
 #[test]
-fn an_item_is_shown_with_the_price_of_now() {
+fn an_item_is_shown_with_the_current_price() {
     let mut shop = Shop::with_sale(1);
     let price = |shop: &mut Shop, pool| wish_in(shop.done(customer(1), wish(pool, 1))).unit_price;
     assert_eq!(price(&mut shop, P), won(PRICE));
@@ -167,7 +167,7 @@ fn one_entry_orders_the_whole_list_and_empties_it() {
 }
 
 #[test]
-fn one_line_that_cannot_be_had_leaves_stock_and_list_as_they_were() {
+fn one_sold_out_item_fails_the_order_and_leaves_stock_and_wishlist_unchanged() {
     let mut shop = Shop::with_sale(1);
     shop.order(2, S, 1);
     shop.done(customer(1), wish(P, 3));

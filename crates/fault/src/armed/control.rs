@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_request_is_told_what_is_allowed() {
+    fn the_error_for_an_invalid_request_says_what_is_allowed() {
         for (line, part) in [
             ("", "not a JSON object"),
             ("7", "do must be a string"),

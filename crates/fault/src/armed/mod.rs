@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn shuffling_loses_nothing_and_changes_something() {
+    fn shuffle_changes_the_order_and_keeps_every_item() {
         let mut items: Vec<u32> = (0..100).collect();
         shuffle(&mut items);
         assert_ne!(items, (0..100).collect::<Vec<_>>());

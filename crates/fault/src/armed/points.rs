@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_point_does_what_is_planned_as_often_as_planned() {
+    fn a_failpoint_runs_its_action_the_configured_number_of_times() {
         let point = Point::MembershipSaveAfter;
         plan(point, Some(Action::Sleep(Duration::ZERO)), Some(2));
         for _ in 0..5 {

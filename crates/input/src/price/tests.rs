@@ -45,7 +45,7 @@ fn a_price_that_names_its_currency_is_the_same_in_every_shop() {
 }
 
 #[test]
-fn the_currency_of_the_shop_settles_the_rest() {
+fn an_ambiguous_price_is_resolved_with_the_shops_currency() {
     for (text, shop, price) in [
         ("12", "EUR", "12.00EUR"),
         ("12,5", "EUR", "12.50EUR"),
@@ -123,7 +123,7 @@ fn a_price_that_could_be_misread_is_refused_with_its_cause() {
 }
 
 #[test]
-fn the_point_of_a_program_always_starts_the_decimals() {
+fn a_dot_in_a_machine_formatted_price_is_always_the_decimal_point() {
     let plain = |text, shop| read_plain(text, Currency::new(shop)).map(|price| price.amount).ok();
     assert_eq!(plain("12.500", "EUR"), Some(1250));
     assert_eq!(plain("15000.00", "KRW"), Some(15000));

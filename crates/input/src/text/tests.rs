@@ -32,7 +32,7 @@ fn unicode(text: &str) -> [(Encoding, Vec<u8>); 5] {
 }
 
 #[test]
-fn unicode_is_read_with_any_number_of_marks() {
+fn unicode_is_decoded_with_any_number_of_byte_order_marks() {
     let text = sheet("가방 Größe 一 🎁");
     for marks in ["", "\u{feff}", "\u{feff}\u{feff}"] {
         for (encoding, mut bytes) in unicode(&format!("{marks}{text}")) {
@@ -65,7 +65,7 @@ fn western_text_is_not_taken_for_korean() {
 }
 
 #[test]
-fn other_code_pages_and_ties_are_refused_with_their_line() {
+fn unsupported_or_ambiguous_encodings_are_refused_with_a_line_number() {
     for (page, names) in [
         (SHIFT_JIS, "マグカップ|湯のみ|東京|抹茶茶碗"),
         (EUC_JP, "マグカップ|湯のみ"),
@@ -101,7 +101,7 @@ fn damage_is_named_with_its_line() {
 }
 
 #[test]
-fn lines_end_in_any_way() {
+fn lines_are_split_at_lf_cr_and_crlf() {
     assert_eq!(lines("a\r\n\nb\rc\r\r\nd\n").collect::<Vec<_>>(), ["a", "", "b", "c", "d"]);
 }
 

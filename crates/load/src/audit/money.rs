@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_one_capture_of_what_the_buyer_paid_is_right() {
+    fn the_audit_expects_one_exact_capture_for_a_paid_order_and_none_for_an_unpaid_one() {
         let violations = |paid: Option<i64>, status: &str, captures: &[i64]| {
             let order = Order {
                 status: status.to_owned(),

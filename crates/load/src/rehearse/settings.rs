@@ -148,7 +148,7 @@ mod tests {
 
     /// Fails when a new setting takes a host, a URL or a path, until it is refused above.
     #[test]
-    fn no_setting_that_can_name_a_place_may_be_set() {
+    fn settings_that_take_a_host_url_or_path_cannot_be_overridden() {
         let mut allowed = 0;
         for key in Config::default().show().into_iter().map(|setting| setting.key) {
             if refusal(&key).is_none() {

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_are_waits_that_somebody_had() {
+    fn percentiles_are_actual_samples_and_are_not_interpolated() {
         let Waits { mean, p50, p99, max } = Waits::of((1..=200).rev().map(f64::from).collect());
         assert_eq!(format!("{mean} {p50} {p99} {max}"), "100.5 100 198 200");
     }

@@ -7,7 +7,7 @@ const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
 
 #[test]
-fn active_version_signs_and_before_that_the_oldest_whatever_the_order_of_lines() {
+fn the_active_version_signs_and_the_oldest_signs_until_the_keyring_is_loaded() {
     let master = MasterKey::parse(&format!("# note\n\n{TWO}\n {ONE}\n")).unwrap();
     let keys = Keys::new(&master).unwrap();
     assert_eq!(keys.signer().unwrap().number, 1);
@@ -46,7 +46,7 @@ fn a_new_line_has_the_next_number_and_another_key() {
 
 #[cfg(unix)]
 #[test]
-fn a_group_may_read_a_key_of_root_and_nobody_else_may_anything() {
+fn a_key_file_must_be_private_except_for_group_read_access_when_root_owns_it() {
     for (mode, owner, exposed) in [
         (0o600, 1000, false),
         (0o400, 1000, false),
@@ -71,7 +71,7 @@ fn check_values_differ_by_version_and_cluster() {
 }
 
 #[test]
-fn a_bad_line_is_named() {
+fn a_malformed_key_line_is_reported_with_its_line_number() {
     for bad in ["1", "1:short", "x:AAAA", "0:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="] {
         let text = format!("# comment\n{bad}\n");
         assert!(matches!(MasterKey::parse(&text), Err(KeyError::Line { line: 2 })), "{bad}");

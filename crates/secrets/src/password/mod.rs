@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn what_leaked_is_too_common_in_any_case() {
+    fn leaked_passwords_are_refused_as_too_common_regardless_of_letter_case() {
         let common = Some("too_common".to_owned());
         for text in ["password", "PassWord", "12345678", "iloveyou", "qwertyuiop", "!qaz2wsx"] {
             assert_eq!(code(text), common, "{text}");
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn words_around_the_field_are_too_common_as_a_whole() {
+    fn a_password_equal_to_the_user_or_shop_name_is_too_common_but_one_containing_it_is_not() {
         let context = ["hong.gildong", "Seoul Lamps"];
         for text in ["hong.gildong", "Hong.Gildong", "seoul lamps"] {
             assert_eq!(refusal(text, &context).as_deref(), Some("too_common"), "{text}");
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn list_is_sorted_long_and_found_from_end_to_end() {
+    fn the_common_password_list_is_sorted_and_every_entry_is_found() {
         let lines: Vec<&str> = COMMON.lines().collect();
         assert!(lines.len() >= 10_000, "{} passwords", lines.len());
         assert!(COMMON.ends_with('\n'));

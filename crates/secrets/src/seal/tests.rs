@@ -25,7 +25,7 @@ fn alice() -> DataKey {
 }
 
 #[test]
-fn sealing_differs_and_detects_change() {
+fn sealing_is_randomized_and_detects_tampering() {
     let alice = alice();
     let one = alice.seal_address(&address()).unwrap();
     let two = alice.seal_address(&address()).unwrap();
@@ -65,7 +65,7 @@ fn a_users_key_opens_for_nobody_else() {
 }
 
 #[test]
-fn wrapped_key_opens_only_as_what_it_is() {
+fn a_wrapped_key_does_not_unwrap_under_another_number_master_key_or_purpose() {
     let keys = keys();
     let version = keys.signer().unwrap();
     let wrapped = wrap(version, Purpose::RequestFingerprint, 1, &[9; 32]).unwrap();

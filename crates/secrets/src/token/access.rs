@@ -342,14 +342,14 @@ mod tests {
 
     /// Story: a wiped node told buyers that their tokens were invalid until it had its snapshot.
     #[test]
-    fn a_node_without_the_keyring_does_not_call_a_token_of_a_session_invalid() {
+    fn a_node_without_the_keyring_reports_keyring_missing_instead_of_an_invalid_token() {
         let keys = keys();
         let token = with_header(&keys, &json!({ "typ": TOKEN_TYPE, "alg": "HS256", "kid": "k1" }));
         assert_eq!(verify_at(&keys, &token, NOW), Err(TokenError::KeyringMissing));
     }
 
     #[test]
-    fn the_token_of_a_session_says_which_and_no_role() {
+    fn a_session_token_carries_its_session_id_but_no_role() {
         let keys = keys();
         let user = USER;
         let session = SessionId::new(9);
@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn key_rotation_overlap_no_401() {
+    fn tokens_stay_valid_during_a_key_rotation_until_their_key_is_retired() {
         const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
         const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
         let old = Keys::new(&MasterKey::parse(ONE).unwrap()).unwrap();

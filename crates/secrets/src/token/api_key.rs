@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_read_as_it_was_drawn_and_no_other_text_is_one() {
+    fn a_generated_api_key_parses_and_altered_or_truncated_text_does_not() {
         let id = ApiKeyId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
         let (text, claim) = from_secret(id, crate::keys::random_key().unwrap());
         assert_eq!(parse(&text), Some(claim));

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn every_code_has_as_many_numbers() {
+    fn code_generation_has_no_modulo_bias() {
         // 32 bits hold 4294 full ranges of a million codes; a value above those is drawn again.
         assert_eq!(code_of(0, 6), Some(0));
         assert_eq!(code_of(999_999, 6), Some(999_999));

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn another_spelling_is_no_token() {
+    fn a_non_canonical_spelling_of_a_token_is_rejected() {
         let token = refresh_token(mac(&[1; 32]), SESSION, 7);
         let (head, tag) = token.rsplit_once('.').unwrap();
         let (session, _) = head.rsplit_once('.').unwrap();

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_greatest_claim_counts_and_only_a_newer_history_claims_by_itself_once() {
+    fn the_latest_claim_wins_and_a_history_is_unclaimed_only_if_newer_than_all_claims() {
         let state = |own, incarnations: &[u32]| {
             let mut claims = Claims::default();
             for incarnation in incarnations {

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn only_expired_backups_of_former_members_are_left_behind() {
+    fn only_expired_backups_of_former_members_count_as_orphaned() {
         let is_left = |file: &str| is_left_behind(file, &["n4"], (7, Millis::new(100)));
         assert!(is_left(&id(0, 99).name("n1")));
         for node in ["n4", "keep.n1", "folder/n1", "north"] {

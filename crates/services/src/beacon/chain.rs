@@ -84,7 +84,7 @@ mod tests {
 
     /// The pairing equation holds for these points in every round.
     #[test]
-    fn the_points_at_infinity_sign_nothing() {
+    fn a_key_and_signature_at_the_point_at_infinity_do_not_verify() {
         let infinity = |bytes: usize| [vec![0xc0], vec![0; bytes - 1]].concat();
         assert!(!verify(&infinity(96), 123, &infinity(48)));
         assert!(!verify(&[], 123, &hex::decode(ROUND_123).unwrap()));

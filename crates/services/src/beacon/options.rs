@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn relays_are_roots_of_servers() {
+    fn relay_urls_must_have_a_scheme_and_no_path_or_credentials() {
         let read = |text: &str| text.parse::<Relays>().map(|relays| relays.to_string());
         let both = read(" https://a.example/,http://10.0.0.1:81 ,");
         assert_eq!(both.unwrap(), "https://a.example, http://10.0.0.1:81");
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_is_set_as_a_whole() {
+    fn changing_one_chain_parameter_without_the_others_is_refused() {
         let wrong = |change: fn(&mut BeaconOptions)| {
             let mut options = BeaconOptions::default();
             change(&mut options);

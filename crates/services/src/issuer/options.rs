@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_in_a_url_are_judged_and_names_are_not() {
+    fn only_literal_ip_addresses_in_a_url_are_classified_as_private() {
         let private = |url: &str| JwksUrl::parse(url).unwrap().is_private_address();
         assert!(private("https://10.0.0.1/keys"));
         assert!(private("https://[::1]/keys"));

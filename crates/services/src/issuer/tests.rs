@@ -89,7 +89,7 @@ fn refused(verified: Result<External, Refusal>, part: &str) {
 }
 
 #[test]
-fn a_token_of_every_algorithm_makes_a_customer() {
+fn a_token_of_every_supported_algorithm_authenticates_a_customer() {
     for algorithm in IssuerAlgorithm::ALL {
         let claims = if algorithm == IssuerAlgorithm::Hs256 { of_till() } else { claims() };
         let token = sign(algorithm, &header(algorithm), &claims);
@@ -124,7 +124,7 @@ fn the_user_id_is_the_documented_hash() {
 }
 
 #[test]
-fn no_claim_makes_anything_but_a_customer() {
+fn no_claim_can_grant_a_staff_role_or_choose_the_user_id() {
     for (name, value) in [
         ("role", json!("admin")),
         ("roles", json!(["admin"])),

@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shop_without_a_name_is_called_by_another() {
+    fn a_missing_shop_name_uses_a_fallback_and_an_invalid_name_is_refused() {
         let none = ShopName::default();
         assert_eq!(none.as_str(), "firstcome");
         assert_eq!(none.clone().or("Lamps").as_str(), "Lamps");

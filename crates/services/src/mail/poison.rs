@@ -107,7 +107,7 @@ mod tests {
     use crate::mail::reply::{Step, classify};
 
     #[test]
-    fn only_a_mail_that_began_after_the_refusal_is_evidence() {
+    fn a_refusal_is_blamed_on_the_mail_only_after_a_later_mail_was_accepted() {
         let mut poison = PoisonDetector::default();
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);

@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_printed_letter_shows_nothing_of_it() {
+    fn the_debug_output_of_a_letter_shows_only_its_template_name() {
         let [code, ..] = all();
         assert_eq!(format!("{:?}", letter(Language::English, code)), "Letter(sign_up_code)");
     }

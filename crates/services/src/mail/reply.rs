@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_of_the_account_is_one_at_every_step() {
+    fn an_account_level_refusal_is_a_setup_error_at_every_smtp_step() {
         for (line, code) in [
             ("554 Message rejected: Email address is not verified.", "smtp_account"),
             ("554 Access denied: User arn is not authorized to perform it", "smtp_account"),

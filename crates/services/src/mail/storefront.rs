@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_profile_only_our_own_reset_page_gives_the_address() {
+    fn without_a_profile_the_shop_url_is_derived_only_from_the_built_in_reset_url() {
         let ours = links("http://shop.example:8080/password/{token}", None);
         assert_eq!(ours, both("http://shop.example:8080"));
         assert_eq!(links("", None), [None, None]);

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_falls_to_what_the_server_serves_and_recovers_after_a_quiet_time() {
+    fn the_connection_limit_drops_to_what_the_server_accepts_and_recovers_after_a_quiet_time() {
         let mut throttle = Throttle::new(16);
         let now = Instant::now();
         assert_eq!(throttle.allowed(now), 16);

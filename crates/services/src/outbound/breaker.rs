@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_in_a_row_open_it_and_others_do_not() {
+    fn only_consecutive_failures_open_the_breaker() {
         let now = Instant::now();
         let mut breaker = Breaker::default();
         for verdict in [
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_setting_opens_it_at_once() {
+    fn a_configuration_error_opens_the_breaker_at_once() {
         let now = Instant::now();
         let mut breaker = Breaker::default();
         assert_eq!(attempt(&mut breaker, Verdict::Misconfigured, now), Ok(()));
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn one_probe_goes_through_after_the_pause_and_closes_it() {
+    fn one_probe_is_admitted_after_the_pause_and_its_success_closes_the_breaker() {
         let now = Instant::now();
         let mut breaker = open(now);
         let almost = now + PAUSE_MIN - Duration::from_millis(1);
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_from_before_it_opened_changes_nothing() {
+    fn the_result_of_an_attempt_begun_before_the_breaker_opened_is_ignored() {
         let now = Instant::now();
         let mut breaker = Breaker::default();
         let slow = breaker.admit(now).unwrap();

@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_url_is_taken_apart() {
+    fn a_url_is_parsed_into_host_port_and_path() {
         let url = WebUrl::parse("https://id.example.com/keys?v=1").unwrap();
         assert_eq!((url.host.as_str(), url.port), ("id.example.com", 443));
         assert_eq!((url.authority.as_str(), url.path.as_str()), ("id.example.com", "/keys?v=1"));

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_house_number_and_a_postcode_of_another_form_are_doubted() {
+    fn a_missing_house_number_and_a_postcode_in_the_wrong_format_are_flagged() {
         assert_eq!(doubts_of("DE", "Hauptstraße", "1011"), [Doubt::HouseNumber, Doubt::Postcode]);
         for (country, postcode) in
             [("AT", "10119"), ("DE", "Berlin"), ("KR", "100-744"), ("NL", "1012"), ("GB", "SW1A")]

@@ -94,7 +94,7 @@ mod tests {
     const IBAN: &str = "DE89370400440532013000";
 
     #[test]
-    fn what_a_bank_asks_for_is_copied_without_its_label() {
+    fn account_holder_and_bank_numbers_are_copied_without_their_labels() {
         let german = ["Nordkick GmbH", IBAN, "COBADEFFXXX"];
         for (text, expected) in [
             ("Nordkick GmbH\nIBAN DE89 3704 0044 0532 0130 00\nBIC COBADEFFXXX", &german[..]),
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn headings_and_sentences_stay_whole_and_in_their_place() {
+    fn headings_and_sentences_are_not_split_or_reordered() {
         let lines = [
             "Switzerland (CHF only):",
             "IBAN: CH93 0076 2011 6238 5295 7",

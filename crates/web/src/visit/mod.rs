@@ -393,7 +393,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_of_another_site_is_told_apart() {
+    fn a_cross_origin_form_submission_is_detected() {
         for (headers, ours) in [
             (&[("sec-fetch-site", "same-origin"), ("host", "shop.example")][..], true),
             (&[("sec-fetch-site", "same-site"), ("host", "shop.example")], false),

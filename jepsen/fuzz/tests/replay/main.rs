@@ -27,7 +27,7 @@ fn corpus(target: &str) -> Vec<PathBuf> {
 }
 
 #[test]
-fn every_target_takes_its_corpus_and_both_sides_are_reached() {
+fn every_fuzz_targets_corpus_has_both_accepted_and_refused_inputs() {
     for (name, target) in TARGETS {
         let files = corpus(name);
         assert!(files.len() >= FILES_MIN, "{name} has {} seeds", files.len());
@@ -66,7 +66,7 @@ fn every_command_and_every_table_has_a_seed() {
 
 /// What no seed says: nothing at all, and bytes of every value.
 #[test]
-fn every_target_takes_nothing_and_anything() {
+fn no_fuzz_target_panics_on_empty_input_or_any_repeated_byte() {
     std::thread::scope(|scope| {
         for (_, target) in TARGETS {
             scope.spawn(move || {

@@ -282,7 +282,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_fit_the_kernel_and_tell_their_run() {
+    fn interface_names_fit_the_kernels_length_limit_and_encode_the_run_id() {
         for run in [7, 4_194_304] {
             for name in [bridge(run), wire(run, 8)] {
                 assert!(name.len() <= 15, "{name}");

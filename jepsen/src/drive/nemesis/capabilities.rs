@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_broken_is_named() {
+    fn an_unavailable_fault_reports_the_capability_that_it_lacks() {
         let plain = Capabilities::default();
         assert_eq!(plain.lacks(Nemesis::Kill, "leader", false), None);
         assert_eq!(plain.lacks(Nemesis::Disk, "bit_flip", true), None);

@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_ends_as_its_fault_is_lifted_is_let_off() {
+    fn a_node_exit_caused_by_a_fault_that_is_being_healed_is_tolerated() {
         is_let_off(Fault::Disk { mode: DiskFault::Full }, "disk", 74);
         let name = "log_append_before".to_owned();
         is_let_off(

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn three_nodes_are_parted_as_named() {
+    fn each_partition_of_three_nodes_cuts_the_expected_links() {
         check(Cut::One, 3, &[(0, 1), (1, 0), (0, 2), (2, 0)]);
         check(Cut::LeaderAlone, 3, &[(1, 0), (0, 1), (1, 2), (2, 1)]);
         check(Cut::Split, 3, &[(1, 0), (0, 1), (1, 2), (2, 1)]);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn five_nodes_are_parted_as_named() {
+    fn each_partition_of_five_nodes_leaves_the_expected_number_reachable() {
         // The leader, index 1, and its neighbour are the smaller part.
         assert_eq!(hears(Cut::Split, 5), [3, 2, 2, 3, 3]);
         assert_eq!(hears(Cut::Bridge, 5), [5, 3, 3, 3, 3]);

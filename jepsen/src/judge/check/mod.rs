@@ -450,7 +450,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn false_beats_unknown_beats_true() {
+    fn a_false_verdict_overrides_unknown_and_unknown_overrides_true() {
         let mut finding = Finding::new("x");
         assert_eq!(finding.verdict, Verdict::True);
         finding.unknown("a");
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finding_counts_everything_and_writes_out_ten() {
+    fn a_finding_counts_every_check_but_limits_its_notes() {
         let mut finding = Finding::new("x");
         for at in [7, 5, 6] {
             finding.count();

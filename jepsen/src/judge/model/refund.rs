@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_unit_or_the_last_of_the_money_ends_the_order() {
+    fn refunding_all_remaining_units_or_money_ends_the_order() {
         let after = |last| state(&refunded(&[money(300), last]));
         assert_eq!(after(units(3)), ((0, 0, 0), vec![300, 2700]));
         assert_eq!(after(scrap(money(2700))), ((0, 3, 0), vec![300, 2700]));
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn from_level_3_on_named_units_go_back_alone_with_the_last_of_the_money() {
+    fn from_level_3_on_refunding_the_remaining_money_returns_only_the_specified_units() {
         let mut before = refunded(&[money(2000)]);
         before.refund(units(1), 2);
         assert_eq!(state(&before), ((0, 0, 0), vec![2000, 1000]));

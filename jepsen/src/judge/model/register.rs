@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_who_names_the_version_changes_the_price() {
+    fn a_price_write_succeeds_only_with_the_current_version() {
         let mut model = Model::default();
         let created = Answer::Created { product: "p".into(), version: 1 };
         assert_eq!(model.step("", None, &Call::Create { price: 5 }, &created), created);

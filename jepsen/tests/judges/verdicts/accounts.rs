@@ -111,7 +111,7 @@ fn nothing_is_carried_out_for_a_session_after_its_logout() {
 }
 
 #[test]
-fn a_refusal_can_be_what_ends_a_session() {
+fn a_session_reuse_or_token_revoked_refusal_counts_as_the_end_of_the_session() {
     let mut asked = of("ses_1");
     asked["generation"] = json!(0);
     for code in ["session_reuse", "token_revoked"] {
@@ -135,7 +135,7 @@ fn manage(change: &Value, version: u64, told: Response, at: (u64, u64)) -> Acces
 }
 
 #[test]
-fn who_is_blocked_does_nothing_until_they_may_be_let_in_again() {
+fn a_blocked_user_must_be_refused_until_an_unblock_may_have_taken_effect() {
     let block = manage(&json!({"blocked": true}), 4, done(), (20, 30));
     let unblock = |version, told| manage(&json!({"blocked": false}), version, told, (40, 50));
     let after = |more: &[Access], last: Access| {
@@ -164,7 +164,7 @@ fn who_is_blocked_does_nothing_until_they_may_be_let_in_again() {
 }
 
 #[test]
-fn who_was_demoted_does_nothing_as_staff() {
+fn a_demoted_user_must_be_refused_staff_operations() {
     let demote = manage(&json!({"role": "customer"}), 4, done(), (20, 30));
     let promote = |version| manage(&json!({"role": "operator"}), version, Lost, (40, 50));
     let staff = |f, at| (f, of("ses_1"), done(), at);
@@ -181,7 +181,7 @@ fn who_was_demoted_does_nothing_as_staff() {
 }
 
 #[test]
-fn a_new_password_ends_what_the_old_one_opened() {
+fn a_password_reset_must_revoke_the_old_password_and_its_sessions_and_tokens() {
     let asked = json!({"user": "usr_a", "email": "a@x", "password": 1});
     let set = ("set_password", asked, done(), (20, 30));
     let issued = ("issue", of("tok_1"), Done(json!({"user": "usr_a"}), 3), (5, 6));
@@ -209,7 +209,7 @@ fn next(generation: u64, refresh: &str) -> Response {
 }
 
 #[test]
-fn one_token_has_one_successor() {
+fn reusing_a_refresh_token_must_return_the_same_successor() {
     let two = |other| [renew(0, next(1, "b"), (1, 5)), renew(0, other, (2, 6))];
     says("renewal", &two(next(1, "b")), True, "");
     says("renewal", &two(next(1, "c")), False, "another successor than at 1 ns");
@@ -218,7 +218,7 @@ fn one_token_has_one_successor() {
 }
 
 #[test]
-fn an_older_token_is_not_taken() {
+fn a_refresh_token_must_be_refused_once_its_successor_has_been_used() {
     let used = |at| {
         let late = renew(0, next(1, "b"), at);
         [
@@ -235,7 +235,7 @@ fn an_older_token_is_not_taken() {
 const SECOND: u64 = 1_000_000_000;
 
 #[test]
-fn nobody_is_a_thief_for_being_a_little_late() {
+fn a_refresh_token_reused_within_the_grace_period_must_not_count_as_stolen() {
     let late = |more: Option<Access>, ended| {
         let mut all = vec![renew(0, next(1, "b"), (1, 5)), renew(0, next(1, "b"), (2, 6))];
         all.extend(more);
@@ -304,7 +304,7 @@ fn guess(is_right: bool, told: Response, at: (u64, u64)) -> Access {
 }
 
 #[test]
-fn a_sixth_try_is_not_judged() {
+fn a_correct_code_must_be_refused_after_five_wrong_tries() {
     let tried = |last: Response, at| {
         let mut all = vec![verify(done())];
         all.extend((0..4).map(|at| guess(false, Refused("code_invalid"), (3 + at, 10))));
@@ -386,7 +386,7 @@ fn the_right_sign_in_code_is_not_refused() {
 }
 
 #[test]
-fn only_a_shop_without_sign_in_by_code_passes_without_one() {
+fn a_run_without_code_sign_ins_passes_only_if_the_shop_has_them_disabled() {
     let shop = |is_on| [("shop", json!({}), Done(json!({"code_login": is_on}), 1), (1, 2))];
     says("sign_in_code", &shop(false), True, "has no sign-in by code");
     says("sign_in_code", &shop(true), Unknown, "no code was refused under a second key");
@@ -401,7 +401,7 @@ fn a_code_and_a_password_lead_to_one_account() {
 }
 
 #[test]
-fn an_admin_stays() {
+fn the_last_admin_must_not_be_demoted_or_blocked() {
     let first = [("bootstrap", json!({"email": "a@x"}), Lost, (1, 2)), opened((3, 4))];
     let change = |user: &str, role: &str, version: u64, told: Response, at: (u64, u64)| {
         let asked = json!({"user": user, "version": version, "role": role});

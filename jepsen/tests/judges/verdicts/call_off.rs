@@ -54,7 +54,7 @@ fn only_a_run_with_a_call_off_and_its_results_counts() {
 }
 
 #[test]
-fn every_payment_goes_back_once_and_those_of_other_sales_stay() {
+fn every_payment_is_refunded_once_and_those_of_other_sales_are_not() {
     let refunds = |run: &mut Evidence, at: usize, amounts: &[u64]| {
         run.charges.as_mut().expect("a list")[at].refunds = amounts.to_vec();
     };
@@ -88,7 +88,7 @@ fn a_notice_may_be_lost_with_a_disk_but_must_have_been_queued() {
 }
 
 #[test]
-fn somebody_whose_answer_was_lost_may_or_may_not_have_had_a_place() {
+fn a_notice_is_optional_for_a_buyer_whose_waitlist_response_was_lost() {
     let lost = |run: &mut Evidence| run.history.attempts[0].end = End::Info { value: Value::Null };
     is_true(lost);
     is_true(|run| {

@@ -213,7 +213,7 @@ fn shortfall(finding: &Finding, floor: &str) -> Option<(u64, u64)> {
 }
 
 #[test]
-fn a_floor_that_is_not_reached_leaves_the_run_unknown() {
+fn a_missed_coverage_minimum_makes_the_verdict_unknown() {
     for (at, (change, floor, expected)) in FLOORS.iter().enumerate() {
         let mut run = Run::correct();
         change(&mut run);
@@ -237,7 +237,7 @@ fn orders_older_than_the_run_leave_it_unknown() {
 }
 
 #[test]
-fn a_workload_without_floors_shows_nothing() {
+fn a_workload_without_coverage_minimums_gets_an_unknown_verdict() {
     let mut run = Run::correct();
     lasts(&mut run, "unheard", "none", 0);
     assert_eq!(run.finding("coverage").verdict, Unknown);

@@ -109,7 +109,7 @@ fn nobody_is_served_out_of_turn() {
 }
 
 #[test]
-fn free_units_are_sold_out_only_while_the_draw_or_the_line_has_them() {
+fn sold_out_with_free_units_is_valid_only_while_the_draw_or_waitlist_claims_them() {
     let refuse = |run: &mut Evidence| {
         let End::Ok { rev, .. } = &mut attempt(run, "order", 21).end else { unreachable!() };
         *rev = 26;
@@ -152,7 +152,7 @@ fn from_level_3_on_free_units_wait_for_an_entry_that_wants_more() {
 }
 
 #[test]
-fn units_that_wait_are_not_undersold() {
+fn from_level_3_on_units_kept_for_a_waiting_entry_are_not_an_undersell() {
     let verdicts = |finalized_ms: Option<u64>, is_waiting: bool| {
         [draw::check, undersell::check].map(|check| {
             let finding = judged(check, |run| {
@@ -185,7 +185,7 @@ fn units_that_wait_are_not_undersold() {
 }
 
 #[test]
-fn an_upgrade_counts_only_with_a_draw_that_collects_throughout() {
+fn upgrade_coverage_requires_a_draw_that_collects_entries_throughout_the_upgrade() {
     let is_missing = |began_ms: u64, finalized_ms: u64| {
         let finding = judged(coverage::check, |run| {
             (run.metadata.nemesis, run.metadata.seconds) = ("upgrade".into(), 0);

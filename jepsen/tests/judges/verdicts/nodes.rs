@@ -182,7 +182,7 @@ fn a_healed_cluster_serves_again() {
 }
 
 #[test]
-fn an_answer_outside_the_contract_is_false() {
+fn a_response_that_violates_the_api_contract_fails_the_check() {
     check("contract", CONTRACT);
 }
 

@@ -94,7 +94,7 @@ fn every_outcome_equals_a_recount_at_its_revision() {
 }
 
 #[test]
-fn what_staff_did_counts_even_if_the_answer_was_lost() {
+fn a_staff_intervention_counts_even_if_its_response_was_lost() {
     is_true(|run| {
         attempt(run, "cancel", 24).end = End::Info { value: Value::Null };
         attempt(run, "remove", 15).end = End::Info { value: Value::Null };
@@ -102,7 +102,7 @@ fn what_staff_did_counts_even_if_the_answer_was_lost() {
 }
 
 #[test]
-fn only_an_outcome_before_the_sell_out_may_be_old() {
+fn a_stale_outcome_is_allowed_only_before_the_sell_out() {
     let repeat = |run: &mut Evidence, read_at| {
         *answer(run, "outcome", read_at) = answer(run, "outcome", 22).clone();
     };

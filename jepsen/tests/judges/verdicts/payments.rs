@@ -80,7 +80,7 @@ fn nobody_is_charged_twice_even_if_the_money_goes_back() {
 }
 
 #[test]
-fn every_decline_is_the_providers() {
+fn a_decline_that_the_provider_never_issued_fails_the_check() {
     fn invented(run: &mut Run) {
         paid(run);
         told(run, "pay_b-2", json!({"refused": "payment_declined"}));
@@ -99,7 +99,7 @@ fn every_decline_is_the_providers() {
 }
 
 #[test]
-fn refunds_show_as_they_went() {
+fn the_refunds_of_each_order_must_match_the_providers_records() {
     check(
         "payments",
         &[

@@ -114,7 +114,7 @@ fn every_refund_is_answered_as_the_model_says() {
 }
 
 #[test]
-fn from_level_3_on_the_last_of_the_money_leaves_other_units_with_the_buyer() {
+fn from_level_3_on_refunding_the_remaining_money_leaves_other_units_with_the_buyer() {
     /// One of two units goes back with all the money, and then the other without any.
     fn one_by_one(run: &mut Run, level: u64) {
         refunded(run);

@@ -75,6 +75,6 @@ fn puzzled(run: &mut Run) {
 }
 
 #[test]
-fn some_order_explains_the_answers_of_each_object() {
+fn the_history_of_each_object_must_be_linearizable() {
     check("wgl", WGL);
 }

@@ -98,7 +98,7 @@ fn purged(node: &Node) -> u64 {
 /// Story: while a new member installed a snapshot the leader purged the log after it, sent it the
 /// next snapshot, and so on: it was never in sync (found by a soak).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_behind_a_snapshot_waits_for_its_receiver() {
+async fn the_log_after_a_snapshot_is_not_purged_until_the_receiver_has_caught_up() {
     tokio::time::timeout(DEADLINE, receive()).await.expect("in time");
 }
 
@@ -162,7 +162,7 @@ async fn receive() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receiver_that_does_not_come_closer_is_let_go() {
+async fn a_receiver_that_is_not_catching_up_stops_blocking_the_log_purge() {
     let transfers = SnapshotTransfers::default();
     let purgeable =
         |upto: u64, matched: u64| transfers.purgeable(upto, PATIENCE, |_| Some(matched));
@@ -179,7 +179,7 @@ async fn a_receiver_that_does_not_come_closer_is_let_go() {
 }
 
 #[tokio::test]
-async fn what_is_not_needed_any_more_holds_nothing() {
+async fn an_aborted_or_finished_transfer_no_longer_blocks_the_log_purge() {
     let transfers = SnapshotTransfers::default();
     let purgeable = |matched: Option<u64>| transfers.purgeable(50, PATIENCE, |_| matched);
     let two = transfers.begin(2, 10);
@@ -195,7 +195,7 @@ async fn what_is_not_needed_any_more_holds_nothing() {
 }
 
 #[test]
-fn a_transfer_that_is_broken_off_late_does_not_end_the_next() {
+fn aborting_an_old_transfer_does_not_release_the_log_that_a_newer_one_needs() {
     let transfers = SnapshotTransfers::default();
     let purgeable = || transfers.purgeable(50, PATIENCE, |_| None);
     let old = transfers.begin(2, 10);

@@ -29,7 +29,7 @@ fn membership(index: u64, members: &[u64]) -> EntryResponder<TypeConfig> {
 /// Story: only the last membership of a chunk was looked at, so the id of a member that came and
 /// went within one was handed out again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_id_of_a_member_that_came_and_went_in_one_chunk_stays_taken() {
+async fn the_id_of_a_member_added_and_removed_in_one_chunk_is_not_reused() {
     let (_dir, _log, mut machine) = OnDisk::real().build().await.unwrap();
     let chunk = [membership(1, &[1]), membership(2, &[1, 7]), membership(3, &[1])];
     machine.apply(futures_util::stream::iter(chunk.map(Ok))).await.unwrap();
@@ -114,7 +114,7 @@ async fn a_snapshot_whose_head_names_another_position_changes_nothing() {
 
 /// Story: a row of a later release was called damaged (65).
 #[tokio::test]
-async fn what_a_later_release_says_of_itself_is_not_called_damaged() {
+async fn metadata_of_a_later_release_is_reported_as_foreign_not_as_corrupt() {
     let (_dir, _log, machine) = OnDisk::real().build().await.unwrap();
     let meta = |first: u8| {
         let bytes = [&[first], &codec::encode(&stored::Meta::default())[1..]].concat();

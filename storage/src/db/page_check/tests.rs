@@ -114,7 +114,7 @@ fn a_damaged_row_is_never_read() {
 }
 
 #[test]
-fn damage_gets_no_new_checksum() {
+fn a_write_to_a_damaged_page_fails_instead_of_giving_it_a_valid_checksum() {
     let disk = with_damaged_row(300);
     let check = PageCheck::default();
     let db = open(&disk, &check).unwrap();

@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_roughly_ascend_take_only_the_bytes_that_vary_and_give_them_back() {
+    fn nearly_sorted_keys_are_stored_compactly_and_removing_them_frees_memory() {
         let key = |n: u64| Key::of(&(u128::MAX, n ^ 1, 7u64, n));
         let room = |set: &KeySet| set.chunks.iter().map(Chunk::capacity_bytes).sum::<usize>();
         let mut set = KeySet::new(40);

@@ -72,7 +72,7 @@ fn every_cut_and_every_flipped_byte_is_noticed_and_a_sound_copy_is_used() {
 }
 
 #[test]
-fn batches_go_on_past_gaps_and_damage_and_later_incarnations_are_listed() {
+fn reading_continues_past_gaps_and_damaged_files_and_later_incarnations_are_listed() {
     let here = tempfile::tempdir().unwrap();
     let writer = node(here.path(), "n1", 2, &[(1, 2), (5, 6), (7, 8), (9, 9)]);
     node(here.path(), "n2", 2, &[(2, 3)]);
@@ -111,7 +111,7 @@ fn old_files_are_removed_but_never_the_newest() {
 }
 
 #[test]
-fn files_beyond_the_start_of_a_greater_writer_are_not_read() {
+fn a_later_writer_supersedes_an_earlier_writers_files_from_its_first_revision_on() {
     firstcome_fault::install_for_prove();
     let here = tempfile::tempdir().unwrap();
     let folder = here.path().join("c.1.log");

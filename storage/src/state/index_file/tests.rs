@@ -136,7 +136,7 @@ fn a_power_loss_at_any_call_leaves_the_indexes_of_the_checkpoint_that_survives()
 }
 
 #[test]
-fn a_start_goes_on_behind_the_batch_of_its_checkpoint() {
+fn a_restart_discards_index_batches_written_after_its_checkpoint() {
     let mut node = Node::run(12);
     // A batch whose rows were never committed.
     let slice = node.file.slice(&node.indexes);
@@ -151,7 +151,7 @@ fn a_start_goes_on_behind_the_batch_of_its_checkpoint() {
 }
 
 #[test]
-fn the_file_grows_with_the_keys_and_not_with_the_past() {
+fn the_file_size_depends_on_the_live_keys_not_on_the_number_of_changes() {
     let mut node = Node::run(5);
     let key = Key::of(&(1u128, Revision::new(1)));
     let index = node.indexes.read().position(ReceiptsByScope::TABLE).unwrap();
@@ -168,7 +168,7 @@ fn the_file_grows_with_the_keys_and_not_with_the_past() {
 }
 
 #[test]
-fn a_file_of_other_rows_or_one_that_is_cut_or_damaged_anywhere_is_not_used() {
+fn a_mismatched_truncated_or_damaged_index_file_is_not_used() {
     let node = Node::run(3);
     let dir = &node.file.dir;
     let whole = node.bytes().unwrap();
@@ -186,7 +186,7 @@ fn a_file_of_other_rows_or_one_that_is_cut_or_damaged_anywhere_is_not_used() {
 }
 
 #[test]
-fn a_full_disk_gets_its_room_back_and_a_new_file_later() {
+fn the_index_file_is_deleted_on_a_full_disk_and_rewritten_later() {
     const ENOSPC: i32 = 28;
     let mut node = Node::run(5);
     node.disk.fail_call(node.disk.calls() + 1, ENOSPC);

@@ -85,7 +85,7 @@ fn counted(state: &State) -> usize {
 /// Story: the counter still included rows that a snapshot had saved or replaced, and apply waited
 /// for a checkpoint that had nothing to do.
 #[test]
-fn nothing_is_counted_after_a_checkpoint_a_snapshot_or_an_install() {
+fn the_unsaved_byte_count_is_zero_after_a_checkpoint_a_snapshot_or_an_install() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
@@ -120,7 +120,7 @@ fn nothing_is_counted_after_a_checkpoint_a_snapshot_or_an_install() {
 /// Story: apply wrote the counter after it had released the rows, so it could overwrite the counter
 /// of a checkpoint in between. The rows then counted as unsaved although all of them were saved.
 #[test]
-fn what_is_counted_is_what_is_unsaved_at_every_moment() {
+fn the_unsaved_byte_count_stays_exact_during_concurrent_applies_and_checkpoints() {
     const ENTRIES: u64 = 1000;
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
@@ -288,7 +288,7 @@ fn a_failure_between_the_check_and_the_wait_wakes_the_waiting_apply() {
 /// Story: a start decoded the whole journal for its receipts, though retention had dropped those of
 /// all but the last day.
 #[test]
-fn a_start_does_not_read_the_journal_behind_the_mark_of_receipts() {
+fn startup_skips_journal_rows_whose_receipts_have_expired() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let open = || State::open_inline(&dir, OPTIONS, log.clone());
@@ -323,7 +323,7 @@ fn a_start_does_not_read_the_journal_behind_the_mark_of_receipts() {
 
 /// An index with more keys than are held in memory is made in several passes, packed or not.
 #[test]
-fn an_index_of_many_keys_is_the_same_as_one_of_few() {
+fn an_index_built_in_several_passes_equals_one_built_in_a_single_pass() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();

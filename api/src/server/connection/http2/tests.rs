@@ -122,7 +122,7 @@ async fn a_client_that_falls_silent_is_disconnected() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_further_request_takes_the_place_of_a_connection() {
+async fn each_additional_concurrent_request_needs_a_connection_slot_or_gets_503() {
     let (_server, mut client) = connect().await;
     for _ in 0..2 {
         let asked = [(); 3].map(|()| client.send_request(ask("/slow")));
@@ -161,7 +161,7 @@ async fn a_drained_node_sends_its_client_away_after_the_response() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_connection_gives_way_when_it_is_idle_and_not_while_it_streams() {
+async fn a_connection_can_be_evicted_when_idle_but_not_while_streaming() {
     let (server, mut client) = connect().await;
     let peer = IpAddr::from([192, 0, 2, 2]);
     let events = client.send_request(ask("/events")).await.unwrap();

@@ -203,7 +203,7 @@ async fn shop_for(way: Way, options: &PaymentOptions) -> (Site, Value) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_path_has_exactly_one_binding_button() {
+async fn every_checkout_flow_has_exactly_one_button_that_makes_the_order_binding() {
     use Start::{Cart, Draw, Product, Sale, SaleWithoutAddress, Waitlist};
     use Way::{
         ByArrangement, Free, OtherShop, Sandbox, Stripe, Toss, TransferAlone, TransferBesideCard,

@@ -71,7 +71,7 @@ async fn size_quantity_and_access_code_go_through_the_sign_up_into_the_draw() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_purchase_goes_through_a_password_reset() {
+async fn a_pending_purchase_survives_a_password_reset() {
     let site = shop().await;
     let mut ann = clicked(&site, &path(&site.sale(3, 1).await, "/sales", ""), "/orders").await;
     ann.shows("₩15,000");
@@ -103,7 +103,7 @@ async fn a_price_that_changed_during_the_login_is_shown_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cookie_that_comes_again_orders_and_enters_nothing_more() {
+async fn replaying_the_pending_purchase_cookie_creates_no_second_order_or_entry() {
     let site = shop().await;
     let product = site.product("Lamp", 9).await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
@@ -129,7 +129,7 @@ async fn a_cookie_that_comes_again_orders_and_enters_nothing_more() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_the_own_form_of_a_buyer_records_a_click() {
+async fn only_a_same_origin_form_post_records_a_pending_purchase() {
     let site = shop().await;
     let mut ann = Browser::new(&site);
     ann.open(&path(&site.sale(3, 1).await, "/sales", "")).await;
@@ -151,7 +151,7 @@ async fn only_the_own_form_of_a_buyer_records_a_click() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_click_is_not_carried_out_by_a_login_for_something_else_or_once_it_is_withdrawn() {
+async fn a_pending_purchase_is_not_executed_by_an_unrelated_login_or_after_it_is_discarded() {
     let site = shop().await;
     let page = path(&site.sale(3, 1).await, "/sales", "");
     let mut ann = clicked(&site, &page, "/orders").await;
@@ -168,7 +168,7 @@ async fn a_click_is_not_carried_out_by_a_login_for_something_else_or_once_it_is_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_login_does_not_carry_out_another_click_than_it_announced() {
+async fn a_login_does_not_execute_a_pending_purchase_other_than_the_one_it_showed() {
     let site = shop().await;
     let page = path(&site.sale(3, 3).await, "/sales", "");
     let mut ann = clicked(&site, &page, "/wishlist").await;

@@ -38,7 +38,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_code_makes_the_account_and_one_order_and_the_address_names_the_buyer() {
+async fn a_code_login_creates_the_account_and_one_order_and_the_first_address_sets_the_name() {
     let site = nordkick().await;
     set_profile(&site, json!({ "pages": { "terms": "Be kind." } })).await;
     let mut ann = Browser::new(&site);
@@ -145,7 +145,7 @@ async fn an_owner_without_a_password_changes_the_address_and_sets_one_with_codes
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_login_asks_for_a_password_where_no_code_would_do() {
+async fn the_login_page_offers_only_a_password_where_code_login_is_unavailable() {
     let asks_for_code = async |browser: &mut Browser<'_>, page: &str| {
         browser.open(page).await;
         browser.shows("name=\"password\"");

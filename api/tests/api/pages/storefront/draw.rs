@@ -38,7 +38,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
+async fn entrants_see_their_draw_places_and_a_latecomer_joins_the_back_of_the_line() {
     let site = shop().await;
     let sale = draw_of(&site, 1, json!({ "title": "Drop <1>" })).await;
     let page = path(&sale, "/sales", "");

@@ -15,7 +15,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fee_never_refuses_an_order_but_a_new_price_does() {
+async fn an_unexpected_shipping_fee_does_not_refuse_an_order_but_a_changed_price_does() {
     let site = nordkick().await;
     let shoe = runner(&site, 9, json!({})).await;
     let voucher = site.product_of("Voucher", 9, &json!({ "price": eur(5000) })).await;
@@ -88,7 +88,7 @@ async fn an_address_has_what_its_country_requires_and_must_be_served() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_the_total_that_was_shown_is_paid_and_the_receipt_has_it_all() {
+async fn a_changed_total_must_be_confirmed_before_payment_and_the_receipt_itemizes_it() {
     let site = nordkick().await;
     let shoe = runner(&site, 1, json!({ "tax_basis_points": 700 })).await;
     let [mut browser, mut tab] = [1, 1].map(|user| Browser::of_customer(&site, user));

@@ -27,7 +27,7 @@ impl Browser<'_> {
 
 /// Story: Back after a change of size said "You gave up your place".
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_of_a_size_that_was_changed_leads_to_the_entry_that_counts() {
+async fn after_a_size_change_the_old_entry_page_shows_the_current_entry() {
     let site = nordkick().await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
     let (page, sizes) = sale_in_sizes(&site, draw).await;
@@ -123,7 +123,7 @@ async fn a_refused_buy_form_comes_back_as_it_was_filled_in() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unpaid_order_is_no_purchase_in_korean() {
+async fn the_korean_page_of_an_unpaid_order_does_not_say_that_the_purchase_is_complete() {
     let site = shop().await;
     let mut kim = Browser::of_customer(&site, 1);
     kim.language = "ko";
@@ -136,7 +136,7 @@ async fn an_unpaid_order_is_no_purchase_in_korean() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_time_to_pay_and_the_countries_are_said_before_the_click() {
+async fn the_time_to_pay_and_the_shipping_countries_are_shown_before_ordering() {
     let site = nordkick().await;
     let product = runner(&site, 9, json!({})).await;
     edit(&site, "/v1/admin/settings", json!({ "pay_within_seconds": 600 })).await;

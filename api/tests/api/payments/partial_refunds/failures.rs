@@ -47,7 +47,7 @@ async fn failed<'s>(shop: &'s Shop, provider: &str, is_late: bool) -> Buyer<'s> 
 }
 
 #[tokio::test]
-async fn a_part_that_failed_is_owed_until_a_retry_or_the_end_of_the_order() {
+async fn a_failed_partial_refund_is_owed_until_a_retry_or_a_cancellation() {
     for (provider, is_late) in [("stripe", false), ("toss", false), ("stripe", true)] {
         let shop = Shop::start().await;
         for is_new_refund in [false, true] {
@@ -79,7 +79,7 @@ async fn a_part_that_failed_is_owed_until_a_retry_or_the_end_of_the_order() {
 }
 
 #[tokio::test]
-async fn a_part_that_fails_after_the_order_has_ended_is_owed() {
+async fn a_partial_refund_that_fails_after_the_order_is_canceled_is_owed() {
     let shop = Shop::start().await;
     let buyer = shop.paid("stripe").await;
     grant(&buyer, 2_000).await;
@@ -99,7 +99,7 @@ async fn a_part_that_fails_after_the_order_has_ended_is_owed() {
 
 /// The payment of the canceled order was `paid` again after the first part.
 #[tokio::test]
-async fn a_whole_refund_that_failed_can_be_made_up_in_parts() {
+async fn a_failed_full_refund_can_be_replaced_by_partial_refunds() {
     let shop = Shop::start().await;
     let buyer = shop.paid("stripe").await;
     fail_refund(&shop, &buyer, 0, REJECTED);
@@ -119,7 +119,7 @@ async fn a_whole_refund_that_failed_can_be_made_up_in_parts() {
 
 /// The refund from the dashboard was counted towards ours, so nothing was owed.
 #[tokio::test]
-async fn a_part_that_fails_is_owed_despite_an_earlier_refund_in_the_dashboard() {
+async fn a_failed_partial_refund_is_owed_despite_an_earlier_refund_in_the_dashboard() {
     let shop = Shop::start().await;
     let buyer = shop.paid("stripe").await;
     grant(&buyer, 2_000).await;
@@ -136,7 +136,7 @@ async fn a_part_that_fails_is_owed_despite_an_earlier_refund_in_the_dashboard() 
 }
 
 #[tokio::test]
-async fn a_part_that_failed_can_be_made_in_the_dashboard() {
+async fn a_failed_partial_refund_can_be_settled_in_the_provider_dashboard() {
     for provider in REAL {
         for is_recorded_first in [false, true] {
             let shop = Shop::start().await;
@@ -192,7 +192,7 @@ async fn an_amount_with_more_decimals_than_stripe_takes_is_refused_at_once() {
 }
 
 #[tokio::test]
-async fn a_part_of_a_disputed_charge_is_owed_unless_the_dispute_is_lost() {
+async fn a_partial_refund_of_a_disputed_charge_is_owed_unless_the_dispute_is_lost() {
     for end in ["won", "lost"] {
         let shop = Shop::start().await;
         let buyer = shop.paid("stripe").await;

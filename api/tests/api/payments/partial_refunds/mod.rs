@@ -86,7 +86,7 @@ async fn has_no_findings(shop: &Shop, day: u32) {
 }
 
 #[tokio::test]
-async fn parts_go_back_one_by_one_and_a_cancellation_or_return_gives_back_the_rest() {
+async fn partial_refunds_add_up_and_a_cancellation_or_return_refunds_the_remainder() {
     let shop = Shop::start().await;
     for provider in ALL {
         for is_returned in [false, true] {
@@ -137,7 +137,7 @@ async fn refunds_of_the_same_amount_that_are_pending_together_are_all_made_witho
 }
 
 #[tokio::test]
-async fn stripe_ends_each_of_two_equal_pending_refunds_by_itself() {
+async fn two_pending_stripe_refunds_of_the_same_amount_are_resolved_independently() {
     let shop = Shop::start().await;
     shop.stripe.books(|books| books.refund_status = "pending");
     let buyer = shop.paid("stripe").await;
@@ -235,7 +235,7 @@ async fn a_refund_in_the_dashboard_does_not_replace_one_of_the_same_amount() {
 }
 
 #[tokio::test]
-async fn a_refund_shrinks_to_what_the_dashboard_left() {
+async fn a_refund_is_reduced_to_the_amount_remaining_after_a_dashboard_refund() {
     for provider in REAL {
         let shop = Shop::start().await;
         let buyer = shop.paid(provider).await;
@@ -284,7 +284,7 @@ async fn the_callbacks_of_our_partial_refunds_open_no_review() {
 }
 
 #[tokio::test]
-async fn a_part_of_a_transfer_is_pending_until_staff_have_sent_it_back() {
+async fn a_partial_refund_of_a_transfer_is_pending_until_staff_mark_it_as_sent() {
     let shop = Shop::start().await;
     let buyer = shop.buyer().await;
     settle(&shop.site, &buyer.order).await;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use firstcome_domain::journal::event::*;
 
 #[test]
-fn the_list_of_names_has_all_of_them() {
+fn the_list_of_event_names_contains_every_event_exactly_once() {
     let (_, code) =
         include_str!("../../../src/journal/event.rs").split_once("fn name(&self)").unwrap();
     let used: BTreeSet<_> = code.split('"').skip(1).step_by(2).collect();

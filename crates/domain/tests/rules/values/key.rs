@@ -50,7 +50,7 @@ fn parts_are_read_back_whole_or_not_at_all() {
 }
 
 #[test]
-fn a_successor_ends_its_prefix() {
+fn the_successor_of_a_key_is_the_first_key_after_all_keys_with_that_prefix() {
     let key = |bytes: &[u8]| Key::from_slice(bytes).unwrap();
     assert_eq!(key(&[3]).successor(), Some(key(&[4])));
     assert_eq!(key(&[3, 255]).successor(), Some(key(&[4])));

@@ -24,7 +24,7 @@ fn numbers_are_read_as_they_are_written() {
 }
 
 #[test]
-fn a_typing_error_names_no_order() {
+fn a_mistyped_order_number_fails_to_parse() {
     let long = "CZZZZZZZZZZZZZZ";
     for text in ["", "C", "C0001", "C00002", "C00010", "V00011", "C00001-1", "C00001-", long] {
         assert_eq!(text.parse::<OrderNumber>(), Err(InvalidNumber), "{text}");

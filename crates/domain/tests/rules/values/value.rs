@@ -15,7 +15,7 @@ fn text_is_trimmed_normalised_and_bounded() {
 
 /// Regression test: a product name could be invisible, or reverse the price shown after it.
 #[test]
-fn text_can_be_seen_and_stays_in_its_place() {
+fn invisible_text_and_bidi_controls_are_rejected() {
     for text in ["\u{200b}", "\u{3164}", "\u{2800}\u{2800}", "\u{feff}", "a\u{202e}b", "\u{2066}a"]
     {
         assert_eq!(clean_text(text, 10, false), None, "{text:?}");
@@ -26,7 +26,7 @@ fn text_can_be_seen_and_stays_in_its_place() {
 }
 
 #[test]
-fn what_depends_on_the_version_of_unicode_is_no_rule() {
+fn text_validation_does_not_depend_on_the_unicode_version() {
     for text in ["e\u{301}", "\u{3000}a", "a\u{a0}"] {
         assert!(is_text(text, 2, false), "{text:?}");
         assert_ne!(clean_text(text, 2, false).as_deref(), Some(text));

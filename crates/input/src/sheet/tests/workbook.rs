@@ -163,7 +163,7 @@ fn a_small_workbook_cannot_fill_the_memory() {
 }
 
 #[test]
-fn a_panic_of_a_library_is_caught_and_the_hook_can_tell() {
+fn a_library_panic_is_caught_and_the_panic_hook_can_detect_that_it_will_be() {
     assert_eq!(panics::caught(panic_is_caught), Some(true));
     assert_eq!(panics::caught(|| panic!("in a library")), None::<()>);
     assert!(!panic_is_caught());

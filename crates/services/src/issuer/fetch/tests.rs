@@ -130,7 +130,7 @@ async fn an_answer_that_breaks_off_is_an_error() {
 }
 
 #[tokio::test]
-async fn a_silent_server_is_given_up() {
+async fn a_fetch_from_a_stalled_server_times_out() {
     let server = Server::answering(b"HTTP/1.1 200 OK\r\n".to_vec(), false).await;
     // Time is virtual from here on, and passes when nothing else happens.
     tokio::time::pause();

@@ -276,7 +276,7 @@ fn every_mail_names_the_product_and_shows_its_picture() {
 }
 
 #[test]
-fn only_a_place_in_a_draw_has_won() {
+fn a_promotion_mail_says_you_won_only_for_an_order_from_a_draw() {
     let mut facts = facts(Status::PaymentPending);
     facts.says(Topic::Promoted, &["You got one!"], &["won"]);
     facts.order.lines[0].extra.draw_place = Some(0);
@@ -329,7 +329,7 @@ fn the_confirmation_promises_only_what_holds_for_this_order() {
 }
 
 #[test]
-fn a_status_that_a_timer_may_have_set_claims_nothing() {
+fn a_mail_does_not_claim_shipping_or_delivery_that_a_timer_may_have_assumed() {
     let claims = ["shipped", "on its way", "arrived", "delivered"];
     for (status, claim) in [(Status::Shipping, "shipped"), (Status::Delivered, "delivered")] {
         let mut facts = facts(status);
@@ -362,7 +362,7 @@ fn money_is_called_refunded_only_once_it_is() {
 }
 
 #[test]
-fn a_partial_refund_is_told_as_it_stands() {
+fn the_mail_about_a_partial_refund_reflects_its_current_status() {
     let mut facts = facts(Status::Paid);
     facts.order.payment.extra.granted = 990;
     facts.refund(990, RefundReason::Granted, RefundStatus::Pending);
@@ -389,7 +389,7 @@ fn no_refund_is_promised_for_money_that_was_not_taken() {
 }
 
 #[test]
-fn a_return_is_acknowledged_with_its_items_unless_a_mail_of_level_5_finds_it_over() {
+fn the_return_acknowledgement_lists_the_items_unless_the_return_is_already_complete() {
     let mut facts = facts(Status::ReturnRequested);
     facts.order.lines[0].extra.refunded_quantity = 1;
     let said = [
@@ -403,7 +403,7 @@ fn a_return_is_acknowledged_with_its_items_unless_a_mail_of_level_5_finds_it_ove
 }
 
 #[test]
-fn a_canceled_order_has_outlived_all_but_its_receipts() {
+fn mails_that_a_cancellation_makes_obsolete_are_not_sent() {
     let facts = eventful(Status::Canceled);
     let outlived = [
         Topic::Promoted,

@@ -88,7 +88,7 @@ fn facts(error: &MailError) -> (&'static str, bool, Cause) {
 }
 
 #[tokio::test]
-async fn a_mail_goes_over_the_wire_as_one_that_was_not_written_by_hand() {
+async fn a_mail_is_sent_with_the_expected_smtp_commands_and_auto_generated_headers() {
     let server = Server::start(Script::default()).await;
     mailer(&plain(&server)).send(EFFECT, &letter()).await.unwrap();
     let commands = server.seen.lock().commands.clone();
@@ -159,7 +159,7 @@ async fn the_timeout_covers_a_server_that_says_nothing() {
 }
 
 #[tokio::test]
-async fn a_connection_that_the_server_is_tired_of_is_replaced_at_once() {
+async fn a_connection_that_reaches_the_servers_mail_limit_is_replaced_at_once() {
     let server = Server::start(Script { mails_max: Some(1), ..Script::default() }).await;
     let mailer = mailer(&plain(&server));
     for _ in 0..3 {
@@ -223,7 +223,7 @@ async fn a_used_up_quota_is_not_a_refusal() {
 }
 
 #[tokio::test]
-async fn mail_retry_same_message_id() {
+async fn a_retried_mail_keeps_its_message_id() {
     let script = Script { after_data: AfterData::Drops, ..Script::default() };
     let server = Server::start(script).await;
     let mailer = mailer(&plain(&server));
@@ -452,7 +452,7 @@ async fn a_file_holds_the_mail_and_is_replaced_by_the_same_mail() {
 }
 
 #[tokio::test]
-async fn a_disk_that_does_not_take_the_mail_is_named() {
+async fn a_failure_to_write_the_mail_file_is_a_temporary_disk_error() {
     let here = tempfile::tempdir().unwrap();
     std::fs::write(here.path().join("mail"), "not a folder").unwrap();
     let mailer = Mailer::new(&MailOptions::default(), here.path()).unwrap();
@@ -462,7 +462,7 @@ async fn a_disk_that_does_not_take_the_mail_is_named() {
 }
 
 #[test]
-fn files_that_cannot_be_used_are_named_at_start() {
+fn an_unusable_ca_or_password_file_is_reported_at_startup() {
     let here = tempfile::tempdir().unwrap();
     let mut options = MailOptions {
         transport: MailTransport::Smtp,
@@ -511,6 +511,6 @@ async fn a_full_mailbox_of_the_sender_or_an_odd_status_holds_all_mail() {
 }
 
 #[test]
-fn too_many_logins_lower_the_connections() {
+fn a_too_many_logins_reply_is_classified_as_overload() {
     assert!(reply::classify(reply::Step::Login, 454, "4.7.0 Too many login attempts").is_overload);
 }

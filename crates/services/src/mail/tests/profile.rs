@@ -11,7 +11,7 @@ async fn send_test(mailer: &Mailer, profile: &Profile) -> (Option<&'static str>,
 }
 
 #[tokio::test]
-async fn the_profile_names_a_sender_without_a_name_and_gets_the_replies() {
+async fn the_profile_supplies_reply_to_and_a_missing_sender_name() {
     for (from, name, expected) in [
         ("a@shop.example", "Lux", "Lux <a@shop.example>"),
         ("Desk <a@shop.example>", "Lux", "Desk <a@shop.example>"),

@@ -98,7 +98,7 @@ async fn a_refund_waits_until_no_buyer_does() {
 }
 
 #[tokio::test]
-async fn the_next_permit_takes_the_place_of_the_first_call_that_ends() {
+async fn a_waiting_caller_gets_the_first_permit_that_is_released() {
     let limiter = Limiter::new(ProviderLimits { concurrency: 2, rate: 0, total_rate: 0 }, SECOND);
     let first = limiter.permit(CallKind::Create);
     let _second = limiter.permit(CallKind::Create);

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn stripe_signature_vectors() {
+    fn only_a_recent_stripe_signature_with_a_known_secret_and_matching_body_verifies() {
         let good = format!("t={AT},v1={SIGNATURE},v0=00");
         assert!(check(&good, BODY, &[SECRET], AT));
         assert!(check(&good, BODY, &["whsec_new", SECRET], AT + 300));

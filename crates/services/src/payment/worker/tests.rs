@@ -107,7 +107,7 @@ async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
 /// A partitioned leader still holds a call that its successor has already made. It cannot log that
 /// the call begins, so the provider is not asked.
 #[tokio::test]
-async fn deposed_runner_cannot_start() {
+async fn a_deposed_leader_does_not_call_the_provider() {
     firstcome_fault::install_for_prove();
     let (_dir, runner) = confirmed("ok").await;
     let wanted = effect(&runner);
@@ -120,7 +120,7 @@ async fn deposed_runner_cannot_start() {
 
 /// A provider that is asked again gets the key that it knows, and gives its first answer.
 #[tokio::test]
-async fn effect_retry_keeps_provider_key() {
+async fn asking_the_provider_again_about_a_paid_order_does_not_charge_twice() {
     firstcome_fault::install_for_prove();
     let (_dir, runner) = confirmed("ok").await;
     handle(&runner, effect(&runner)).await;

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_url_is_proved_as_host_and_port_and_never_without_the_tls_of_the_login() {
+    fn a_node_url_yields_its_host_and_port_unless_it_downgrades_the_logins_tls() {
         let plain = "http://n1:8081";
         let encrypted = "https://n1:8081";
         for (node, login, address) in [

@@ -44,7 +44,7 @@ fn is_alive(pid: u32) -> bool {
 }
 
 #[test]
-fn a_frozen_node_stands_still_and_a_killed_one_is_gone() {
+fn a_node_process_can_be_frozen_resumed_and_killed() {
     let (_dir, mut cluster) = scripted("exec sleep 600", false);
     assert!(cluster.is_fault_build);
     cluster.start(0).unwrap();
@@ -60,7 +60,7 @@ fn a_frozen_node_stands_still_and_a_killed_one_is_gone() {
 }
 
 #[test]
-fn a_silent_cluster_breaks_nothing() {
+fn a_cluster_with_faults_disabled_ignores_kill_freeze_and_terminate() {
     let (_dir, mut cluster) = scripted("exec sleep 600", true);
     cluster.start(0).unwrap();
     let pid = cluster.nodes[0].pid().unwrap();

@@ -68,7 +68,7 @@ fn until(mut holds: impl FnMut() -> bool) {
 }
 
 #[test]
-fn a_healthy_link_carries_both_ways_and_counts() {
+fn a_healthy_link_forwards_and_counts_bytes_in_both_directions() {
     let (_dir, mut proxy) = two_nodes();
     echoes(&mut call(&proxy), &vec![7; 200_000]);
     assert_eq!(proxy.traffic(0, 1).unwrap().carried, 200_000);
@@ -76,7 +76,7 @@ fn a_healthy_link_carries_both_ways_and_counts() {
 }
 
 #[test]
-fn a_blackhole_swallows_and_a_healed_connection_that_lost_bytes_ends() {
+fn a_blackhole_drops_bytes_and_healing_closes_the_connections_that_lost_some() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     echoes(&mut stream, b"before");
@@ -102,7 +102,7 @@ fn a_one_way_cut_lets_the_request_arrive_and_loses_the_answer() {
 }
 
 #[test]
-fn a_refusing_link_ends_what_is_open_and_takes_nothing_new_until_healed() {
+fn a_refusing_link_closes_open_connections_and_refuses_new_ones_until_healed() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     echoes(&mut stream, b"before");
@@ -130,7 +130,7 @@ fn a_resetting_link_resets_at_the_next_byte() {
 }
 
 #[test]
-fn a_delayed_lane_holds_up_what_it_carries() {
+fn a_delay_adds_latency_in_one_direction_only() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     echoes(&mut stream, b"before");
@@ -144,7 +144,7 @@ fn a_delayed_lane_holds_up_what_it_carries() {
 }
 
 #[test]
-fn a_narrow_lane_takes_time_for_every_byte() {
+fn a_bandwidth_limit_slows_the_transfer() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     proxy.shape(0, 1, Shape { bytes_per_s: 20_000, ..Shape::default() }).unwrap();
@@ -171,13 +171,13 @@ fn a_stalled_lane_keeps_its_bytes_until_healed() {
 }
 
 #[test]
-fn what_a_proxy_cannot_do_is_refused() {
+fn the_proxy_refuses_to_simulate_packet_loss() {
     let (_dir, mut proxy) = two_nodes();
     assert!(proxy.shape(0, 1, Shape { loss_percent: 5, ..Shape::default() }).is_err());
 }
 
 #[test]
-fn a_silent_network_says_yes_and_loses_nothing() {
+fn the_noop_network_accepts_a_cut_but_drops_no_bytes() {
     let (_dir, proxy) = two_nodes();
     let mut stream = call(&proxy);
     let mut silent = NoopNetwork(Box::new(proxy));
@@ -187,7 +187,7 @@ fn a_silent_network_says_yes_and_loses_nothing() {
 }
 
 #[test]
-fn the_journal_tells_what_was_cut_and_what_it_carried() {
+fn the_journal_records_cut_links_and_their_byte_counts() {
     let (dir, mut proxy) = two_nodes();
     echoes(&mut call(&proxy), b"1234");
     proxy.cut(0, 1, CutMode::Blackhole).unwrap();

@@ -76,7 +76,7 @@ fn a_bare_majority_loses_a_follower_every_ten_seconds_while_the_minority_is_down
 }
 
 #[test]
-fn a_minute_holds_every_mode_that_is_required() {
+fn a_one_minute_plan_includes_every_required_fault_mode() {
     for &nemesis in KINDS {
         let drawn = draw(&request(nemesis, 60, 4));
         let planned: BTreeSet<String> = drawn
@@ -92,7 +92,7 @@ fn a_minute_holds_every_mode_that_is_required() {
 }
 
 #[test]
-fn one_seed_draws_one_plan() {
+fn the_same_seed_generates_the_same_plan() {
     for &nemesis in KINDS {
         let drawn = |seed| draw(&request(nemesis, 60, seed));
         assert_eq!(drawn(7), drawn(7));
@@ -128,7 +128,7 @@ fn disks_destroyed_at_once_stay_a_minority() {
 }
 
 #[test]
-fn what_is_missing_is_named_and_chaos_does_without() {
+fn a_plan_lists_missing_capabilities_and_chaos_skips_the_faults_that_need_them() {
     let plain =
         |nemesis| PlanRequest { capabilities: Capabilities::default(), ..request(nemesis, 60, 1) };
     let power = draw(&plain(Nemesis::Power));
@@ -152,7 +152,7 @@ fn what_is_missing_is_named_and_chaos_does_without() {
 }
 
 #[test]
-fn kills_aim_at_every_step_of_a_draw() {
+fn a_kill_plan_targets_the_leader_at_every_step_of_a_draw() {
     for seed in 0..20 {
         let mut drawn =
             draw(&PlanRequest { steps: Kind::Draw.steps(), ..request(Nemesis::Kill, 40, seed) });

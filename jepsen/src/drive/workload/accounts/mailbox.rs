@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_mail_of_every_node_is_read_once_it_is_there() {
+    fn the_mailbox_reads_fully_written_mails_from_every_node() {
         let dir = tempfile::tempdir().unwrap();
         let nodes = ["n1", "n2"].map(|node| dir.path().join(node));
         let mut mailbox = Mailbox::new(nodes.clone());

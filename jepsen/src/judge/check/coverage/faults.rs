@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn in_chaos_most_kinds_are_asked_for_in_any_mode() {
+    fn chaos_coverage_requires_most_fault_kinds_to_take_effect_in_any_mode() {
         let required = ["kill", "link", "stop", "pause"].map(str::to_owned).to_vec();
         let test = RunMetadata {
             nemesis: "chaos".into(),
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_not_be_carried_out_is_named() {
+    fn faults_that_could_not_run_are_reported() {
         let missing = vec!["disk/eio needs a fault build".to_owned()];
         let test = RunMetadata { nemesis: "none".into(), missing, ..RunMetadata::default() };
         check(&test, &[], &["did not run: disk/eio needs a fault build"]);

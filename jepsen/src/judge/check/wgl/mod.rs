@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_search_costs_is_counted() {
+    fn search_steps_and_skipped_or_abandoned_objects_are_counted() {
         let judged = |spans: Vec<Result<Spans<Model>, &'static str>>| {
             let mut effort = Effort::default();
             let mut finding = Finding::new("wgl");
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_is_shown_with_what_a_reader_wants_to_know() {
+    fn the_model_describes_an_object_by_its_stock_or_its_price_and_version() {
         use crate::judge::model::stock;
         let mut shop = stock::Model::default();
         assert_eq!(shop.show("sal_1"), "no such sale");
@@ -474,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_is_right_when_it_is_whole_keeps_time_and_explains_every_answer() {
+    fn a_linearization_must_be_complete_respect_real_time_and_explain_every_response() {
         let object = Object::<Model>::new("prd_1");
         let right = |spans: &Spans<Model>, order: &[usize]| is_right(&object, spans, order);
         let spans = life();

@@ -242,14 +242,14 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_of_the_log_decides_one_write() {
+    fn two_writes_cannot_be_decided_at_the_same_revision() {
         let two = |rev| [created("prd_1", 3, (0, 10)), created("prd_2", rev, (0, 10))];
         assert_eq!(judged::<register::Model>(&two(4)).verdict, True);
         says::<register::Model>(&two(3), "two writes were decided at revision 3");
     }
 
     #[test]
-    fn what_had_been_answered_comes_first() {
+    fn an_operation_cannot_have_a_lower_revision_than_one_that_returned_before_its_call() {
         let read_at = |called| {
             let other = created("prd_2", 7, (0, 20));
             [created("prd_1", 3, (0, 10)), other, read(5, (called, 30))]

@@ -39,7 +39,7 @@ fn stands(model: &Model, pool: &str) -> [u64; 5] {
 }
 
 #[test]
-fn the_last_unit_goes_to_the_first() {
+fn the_first_buyer_gets_the_last_unit_and_the_second_gets_sold_out() {
     let mut model = sale(1, 1);
     assert!(matches!(order(&mut model, "a", 1, "o1"), Answer::Ordered { .. }));
     refused(&order(&mut model, "b", 1, "o2"), "sold_out");
@@ -47,7 +47,7 @@ fn the_last_unit_goes_to_the_first() {
 }
 
 #[test]
-fn own_hold_and_limit_are_told_before_stock() {
+fn already_holding_and_limit_reached_take_precedence_over_sold_out() {
     let mut model = sale(2, 2);
     order(&mut model, "a", 2, "o1");
     refused(&order(&mut model, "a", 1, "o2"), "already_holding");
@@ -94,7 +94,7 @@ fn a_used_key_answers_as_the_first_time_and_changes_nothing() {
 }
 
 #[test]
-fn an_order_comes_back_to_be_sold_again_or_scrapped() {
+fn the_units_of_a_returned_order_are_restocked_or_scrapped() {
     let mut model = shop();
     for (id, restock) in [("o1", true), ("o2", false)] {
         order(&mut model, id, 1, id);
@@ -115,7 +115,7 @@ fn an_order_comes_back_to_be_sold_again_or_scrapped() {
 }
 
 #[test]
-fn units_move_between_sale_and_product_and_never_below_none() {
+fn units_move_between_sale_and_product_and_balances_never_go_negative() {
     let mut model = shop();
     assert_eq!(stands(&model, "p"), [6, 6, 0, 0, 0]);
     refused(&done(&mut model, &Call::Allot { delta: 7, fresh: false }), "not_enough_units");
@@ -132,7 +132,7 @@ fn units_move_between_sale_and_product_and_never_below_none() {
 }
 
 #[test]
-fn a_closed_sale_hands_back_what_is_left_and_what_comes_free() {
+fn a_closed_sale_returns_unsold_and_later_released_units_to_the_product() {
     let mut model = shop();
     order(&mut model, "a", 3, "o1");
     let given = done(&mut model, &Call::Close);
