@@ -15,10 +15,10 @@ use crate::problem::{Code, Problem};
 const PATIENCE: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What the rules made of one command.
+/// The outcome of one command of a series.
 pub(crate) enum Decided {
     Done(Reply),
-    /// The series can go on with its other commands.
+    /// The command was refused. The rest of the series can continue.
     Refused(Problem),
 }
 

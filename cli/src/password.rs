@@ -14,7 +14,7 @@ use firstcome_terminal::client::Response;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output;
 
-/// Longer than any password that a node takes.
+/// The read limit, which is above the longest password that a node accepts.
 const BYTES_MAX: usize = 4096;
 
 /// The password that an account has.

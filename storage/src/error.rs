@@ -19,7 +19,7 @@ pub enum Error {
     Io {
         /// What was accessed.
         path: PathBuf,
-        /// Why not.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },

@@ -21,7 +21,7 @@ pub struct DurationHistogram(Arc<Counts>);
 
 #[derive(Default, Debug)]
 struct Counts {
-    /// The last one is for what is above all bounds.
+    /// One count per bound, and a last one for durations above all bounds.
     buckets: [AtomicU64; BOUNDS_US.len() + 1],
     sum_us: AtomicU64,
 }

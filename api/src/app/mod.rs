@@ -56,7 +56,7 @@ pub(crate) struct App {
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member for its replication progress.
     pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
-    /// Every route, in the order of the counters.
+    /// The spec of every route, in the same order as the per-route metrics counters.
     pub(crate) specs: Vec<&'static Spec>,
     /// The node's name, as `X-Served-By` carries it.
     pub(crate) served_by: HeaderValue,

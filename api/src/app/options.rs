@@ -100,7 +100,7 @@ pub struct ApiOptions {
     pub beacon_chain: Chain,
     /// Makes backups on this node.
     pub backups: Arc<Backups>,
-    /// Knows the answer of `/alarmz`.
+    /// Tracks whether any alarm is due, for `/alarmz`.
     pub due_alarms: Arc<DueAlarms>,
     /// This node's mailer, so that its status can be shown.
     pub mailer: Option<Arc<Mailer>>,

@@ -41,7 +41,7 @@ impl App {
             watch::Sender::new(())
         });
         let mut ended = sender.subscribe();
-        // Nothing is ever sent, so only the end of the sender wakes this.
+        // Nothing is ever sent on this channel, so `changed` returns only when the sender is dropped.
         async move { drop(ended.changed().await) }
     }
 }

@@ -55,7 +55,7 @@ pub(super) fn is_status(title: &str) -> bool {
 
 /// The positions of the columns that hold the courier's status of a shipping label.
 pub(super) struct StatusColumns {
-    /// Columns such as "Status", whose cells say it in words.
+    /// Columns such as "Status", whose cells describe the label's status in words.
     worded: Vec<usize>,
     /// Columns such as "Voided", whose cells say yes or no.
     flags: Vec<usize>,

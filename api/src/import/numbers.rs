@@ -19,7 +19,8 @@ pub(super) fn named(rows: &dyn RowSource, text: &str) -> BTreeSet<OrderId> {
     let text = blank::fold(text);
     let ids = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     let mut orders: BTreeSet<OrderId> = ids.filter_map(|word| word.parse().ok()).collect();
-    // A number may read O as 0 and I as 1, so a word without a digit, such as COOKIE, is not taken for one.
+    // Parsing an order number accepts O for 0 and I for 1, so require a digit.
+    // Otherwise a word such as COOKIE could match.
     let find = |word: &str| {
         let number: OrderNumber = word.parse().ok()?;
         word.contains(|c: char| c.is_ascii_digit()).then(|| number.find(rows))?

@@ -9,11 +9,11 @@ use firstcome_storage::query::ReadView;
 
 use super::numbers;
 
-/// What the reference on a line is.
+/// The result of matching a line's order reference against this shop's orders.
 pub(super) enum Reference {
-    /// It names these orders of ours.
+    /// The reference names these orders of this shop.
     Ours(BTreeSet<OrderId>),
-    /// It is one typing error away from this number of ours.
+    /// The reference differs from this order number by a single typo.
     Mistyped(OrderNumber),
     Foreign,
 }
@@ -21,7 +21,7 @@ pub(super) enum Reference {
 /// The references of one file.
 pub(super) struct References<'r> {
     rows: &'r ReadView,
-    /// The different references that have each shape.
+    /// The distinct references, grouped by their prefix and their number of trailing digits.
     series: BTreeMap<(String, usize), BTreeSet<String>>,
 }
 

@@ -103,7 +103,7 @@ impl Note {
     }
 }
 
-/// What a line does.
+/// The actions that the report can show for a line.
 pub(super) const CREATE: &str = "create";
 pub(super) const UPDATE: &str = "update";
 pub(super) const SHIP: &str = "ship";

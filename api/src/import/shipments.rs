@@ -58,7 +58,7 @@ pub(crate) const LAYOUTS: &[Layout] = &[Layout {
     ignored: &[],
     ignores_others: true,
 }];
-/// What people write where there is no number yet.
+/// Placeholders that people enter when there is no tracking number yet.
 const PLACEHOLDERS: [&str; 6] = ["", "-", "--", "n/a", "없음", "미발송"];
 
 const NO_SUCH_ORDER: &str = "there is no such order";
@@ -89,7 +89,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let today = today(&call)?;
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file);
-        // A shipment cannot be undone, so lines that differ are worth a note even without a dry run.
+        // A shipment cannot be undone, so report unread columns whose values vary even outside a dry run.
         let unread = unread::columns(&table).filter(|it| !evidence::is_exported(&table, &it.title));
         unread.filter(|it| is_dry_run || it.values.len() > 1).for_each(|it| report.note_values(it));
         let references =
@@ -131,7 +131,7 @@ struct Check<'r> {
     today: Date,
     fields: Fields,
     report: Report,
-    /// The first line of each order.
+    /// The first line of the file that names each order, and the command built from it.
     seen: BTreeMap<OrderId, (usize, OrderShip)>,
 }
 

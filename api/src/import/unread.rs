@@ -18,7 +18,7 @@ pub(super) struct Unread {
     pub(super) title: String,
     /// In the order in which they first occur. An empty cell is an empty text.
     pub(super) values: Vec<String>,
-    /// The lines in which it is filled.
+    /// The numbers of the lines in which the column is not empty.
     pub(super) lines: Vec<usize>,
 }
 

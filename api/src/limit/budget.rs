@@ -97,7 +97,7 @@ pub(crate) struct Budgets {
     public_responses: Pool,
     /// Memory for the unsent parts of streamed downloads, in KiB.
     downloads: Pool,
-    /// Chunks of pictures that are proposed and not decided.
+    /// Limits the picture chunks that have been proposed but not yet decided.
     chunks_proposed: Semaphore,
 }
 

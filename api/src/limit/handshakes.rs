@@ -48,7 +48,7 @@ impl Handshakes {
         if begun.is_multiple_of(PER_ROUND) {
             let turns = Arc::clone(&self.turns);
             tokio::spawn(async move {
-                // A yield ends once the ready tasks have run and the sockets were polled.
+                // `yield_now` returns after the ready tasks have run and the sockets have been polled.
                 tokio::task::yield_now().await;
                 turns.add_permits(PER_ROUND);
             });

@@ -8,7 +8,7 @@ pub(crate) enum Budget {
     Unbounded,
     /// Cluster status. Cheap, because concurrent requests share one round trip to the members.
     ClusterStatus,
-    /// State hashes: each asks every member.
+    /// State hash requests, each of which queries every member.
     StateHash,
     /// Catalogue and stock.
     PublicRead,

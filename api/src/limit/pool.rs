@@ -47,7 +47,7 @@ impl Shares {
             *users += 1;
             Arc::clone(semaphore)
         };
-        // Made before the wait, so that a request which gives up is no longer counted as a user.
+        // Create the guard before waiting, so that a canceled request still decrements `users`.
         let mut share = Share { shares: self.clone(), client, units: None };
         share.units = semaphore.acquire_many_owned(units).await.ok();
         share
@@ -110,7 +110,7 @@ impl Pool {
     /// Leases `units` of the pool without waiting. Returns `None` if too few are free, or if at
     /// least a quarter of the pool is in use and `client` has too little left of its own share.
     pub(super) fn try_take(&self, client: Option<Client>, units: u32) -> Option<Lease> {
-        // Unconstrained, because tokio would otherwise refuse a task that has run for long.
+        // `unconstrained` stops tokio's cooperative budget from failing the poll while permits are free.
         tokio::task::unconstrained(self.acquire(client, units)).now_or_never()?
     }
 

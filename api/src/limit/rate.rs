@@ -378,7 +378,7 @@ pub(crate) struct Limits {
     purchase_account: Option<Limit>,
     payment_ip: Option<Limit>,
     payment_account: Option<Limit>,
-    /// These two count the requests without a valid token.
+    /// The purchase and payment limits for requests without a valid token.
     purchase_stranger: Option<Limit>,
     payment_stranger: Option<Limit>,
     customer_account: Option<Limit>,
@@ -398,7 +398,7 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) fn new(limits: &RateLimits) -> Self {
         let limit = |name, rate: Option<Rate>| Limit::new(name, rate?, CLIENTS_MAX);
-        // Only what needs no account is limited by /48 as well. Signed-in buyers have their own limits.
+        // Only anonymous routes are also limited per IPv6 /48. Signed-in buyers have their own limits.
         let anonymous = |name, rate: Option<Rate>| Limit::by_address(name, rate?, PER_NETWORK);
         let wider = |rate: Rate| rate.times(PER_READ);
         Self {

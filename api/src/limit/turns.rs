@@ -76,7 +76,7 @@ impl Turns {
             Some(network) => Some(self.lanes.take(network, 1).await),
             None => None,
         };
-        // A yield ends once the tasks that are ready have run, and the sockets were polled.
+        // `yield_now` returns after the ready tasks have run and the sockets have been polled.
         tokio::task::yield_now().await;
     }
 

@@ -18,7 +18,7 @@ pub(crate) const JSON_BYTES_MAX: usize = 64 * 1024;
 /// What a route does with an `Idempotency-Key`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KeyRule {
-    /// It only reads, or it signs in, which has its own rules.
+    /// Ignored, because the route only reads, or is a sign-in with its own retry rules.
     Unused,
     /// Optional. A retry with the same key gets the same response.
     Accepted,
@@ -34,7 +34,7 @@ pub(crate) enum KeyRule {
 /// What a route does with `If-Match`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum IfMatch {
-    /// Nothing.
+    /// The header is ignored.
     Unused,
     /// Optional: the change is refused if the object has another version.
     Accepted,
@@ -45,7 +45,7 @@ pub(crate) enum IfMatch {
 /// The default consistency of a route.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Reads {
-    /// It writes, or reads no rows.
+    /// Not applicable: the route is a write, or reads no rows.
     None,
     /// Reads what this node has applied.
     Local,
@@ -75,7 +75,7 @@ pub(crate) enum Form {
     Order,
     /// `true` or `false`.
     Flag,
-    /// One of these.
+    /// One of the listed words.
     Words(&'static [&'static str]),
     /// An integer in this inclusive range.
     Whole(u64, u64),
@@ -116,7 +116,7 @@ pub(crate) enum MasterKey {
     /// Accepted while there is no leader, when nobody can log in.
     InOutages,
     Accepted,
-    /// Nothing else is accepted, not even an admin's session.
+    /// Only the master key is accepted, not even an admin's session.
     Required,
 }
 
@@ -124,7 +124,7 @@ pub(crate) enum MasterKey {
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one route")]
 pub(crate) struct Spec {
-    /// Its method, path and types, which clients share.
+    /// The route's method, path and body types, which are shared with clients.
     pub(crate) operation: &'static Operation,
     /// Section of the OpenAPI document.
     pub(crate) tag: &'static str,
@@ -143,7 +143,7 @@ pub(crate) struct Spec {
     /// Whether an empty body counts as `{}`.
     pub(crate) body_optional: bool,
     pub(crate) status: u16,
-    /// Codes beyond those that the other fields imply.
+    /// Error codes of the route, in addition to those that the other fields imply.
     pub(crate) codes: &'static [Code],
     /// Whether any cache may keep the response briefly, as for the public catalogue.
     pub(crate) is_cacheable: bool,

@@ -190,7 +190,7 @@ impl Host for NodeHost {
 
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)> {
         let read = self.app.node.read(|rows| {
-            // The dimensions of the upload ignore that a camera may have stored it on its side.
+            // Prefer the resized file's dimensions, because the upload's ignore the camera's rotation.
             let made = rows.get::<ImageSizes>(id).and_then(|it| it.files.last().copied());
             let upright = made.map(|it| (it.width, it.height));
             upright.or_else(|| rows.get::<Image>(id).map(|it| (it.width, it.height)))

@@ -132,7 +132,7 @@ async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Call
     let row = || app.node.read(|rows| rows.get::<ApiKey>(claim.id));
     let mut key = row()?;
     if key.is_none() {
-        // It may have been created a moment ago, through another node.
+        // The key may have just been created through another node, so catch up and look again.
         app.linearize().await?;
         key = row()?;
     }

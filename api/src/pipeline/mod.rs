@@ -118,7 +118,8 @@ pub(crate) async fn serve(
         call.require_features().await?;
         if matches!(route.key, KeyRule::Lenient | KeyRule::Stored) && call.has_malformed_if_match()
         {
-            // Such a request cannot be the retry of one that succeeded, so it must not get that response.
+            // A request with a malformed `If-Match` cannot be a retry of a
+            // successful one, so ignore its key.
             call.key = None;
         }
         if let Some(key) = call.key.take_if(|_| route.key == KeyRule::Stored) {
@@ -340,7 +341,8 @@ async fn shed(
     } else if caller.is_some() || route.operation.verb != Verb::Get {
         shedder.give_way();
     } else if route.is_polled && request.uri.query() == Some("consistency=local") {
-        // A poll costs no more to serve than to refuse, and tells the client to poll less often.
+        // Queue polls instead of refusing them: serving costs no more, and
+        // the response slows the client down.
         shedder.queue_watcher().await;
     } else if matches!(route.budget, Budget::PublicRead | Budget::Image)
         && shedder.refuses_watcher()

@@ -95,7 +95,7 @@ pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     if !shedder.slows_watchers() {
         return;
     }
-    // No other limit counts these pages, and one order must not allow a flood of them.
+    // Rate-limit the priority, so that having one order does not let a buyer flood the node with page loads.
     let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
         if app.limits.check_own_reads(Budget::PublicRead, user).is_none_or(|it| it.refusal().is_none()));
     if !is_first {

@@ -81,7 +81,7 @@ impl<'a> RateLimits<'a> {
             Some(_) => limits.check_address(budget, ip),
             None => limits.check_stranger(budget, ip),
         };
-        // A buyer who waits for the address must not find their own limit used up afterwards.
+        // If the per-address limit refuses the request, refund it to the buyer's per-account limit.
         self.enforce(checked).inspect_err(|_| limits.refund(budget, None, caller))
     }
 

@@ -14,7 +14,7 @@ pub(super) struct Text {
     pub(super) detail: String,
 }
 
-/// By locale, then by code.
+/// The problem texts, indexed by locale and then by error code.
 static TEXTS: LazyLock<Vec<Vec<Text>>> = LazyLock::new(|| {
     let texts = |locale: Locale| {
         let text = |code, part| locale.format(&message_id(code, part), None);

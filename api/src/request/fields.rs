@@ -125,7 +125,8 @@ impl Fields {
         };
         let trimmed = lines.as_deref().unwrap_or(trimmed);
         if multiline && trimmed.contains(|c| !is_allowed(c, true)) {
-            // The check will refuse this text, and must report line numbers as they were sent.
+            // Validation will refuse this text. Keep its leading blank lines, so
+            // that the error's line number is right.
             let above = text.chars().take_while(|c| blank::is_blank(*c)).filter(|c| *c == '\n');
             return above.chain(trimmed.chars()).collect();
         }

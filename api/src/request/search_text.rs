@@ -31,7 +31,7 @@ const SPELLINGS: [(&str, &str); 12] = [
 /// The ways of writing a word of a street's name, each with its abbreviation.
 const STREET_WORDS: [(&str, &str); 4] =
     [("strasse", "str"), ("street", "st"), ("road", "rd"), ("avenu", "ave")];
-/// A shorter text would match the start of too many streets.
+/// The minimum length for matching the start of a street name. Shorter texts match too many streets.
 const STREET_CHARS_MIN: usize = 3;
 
 /// A search text, prepared for comparing.
@@ -43,7 +43,7 @@ pub(crate) struct SearchText {
     tokens: Vec<String>,
     /// Its words in lower case, without accents.
     words: Vec<String>,
-    /// Those words without anything between them.
+    /// The concatenation of `words`, without separators.
     compact: String,
     /// The whole text in lower case, which may be a mail domain with or without its `@`.
     domain: String,
@@ -64,7 +64,8 @@ impl SearchText {
             .collect();
         let domain = plain.trim().to_lowercase();
         if domain.starts_with('@') {
-            // Staff may cancel all that they find, so a domain must not pass for a name or a number.
+            // Staff may cancel every order found, so `@domain` must match only
+            // e-mail addresses, not names or numbers.
             return Self { domain, ..Self::default() };
         }
         Self { ids, tokens, compact: words.concat(), words, domain }

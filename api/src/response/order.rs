@@ -34,7 +34,7 @@ pub(crate) fn add_actions(
     // The revision only has to be later than any that the rows hold.
     let stamp = Stamp { revision: Revision::new(u64::MAX / 4), now };
     let mut possible = actions::possible(view, order, reader, actor, stamp);
-    // At feature level 6, it is the route that refuses this, and not the rules.
+    // At feature level 6, the route refuses to cancel an order that is being packed, but the rules do not.
     if reader == Reader::Buyer && label::packed_at(view, order).is_some() {
         possible.retain(|action| *action != OrderAction::Cancel);
     }

@@ -31,7 +31,7 @@ pub(crate) struct PictureCache(Mutex<Chunks>);
 #[derive(Default)]
 struct Chunks {
     by_key: HashMap<Key, Arc<[u8]>>,
-    /// The oldest first.
+    /// The cached keys, oldest first.
     order: VecDeque<Key>,
     bytes: usize,
 }

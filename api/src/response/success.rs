@@ -18,7 +18,7 @@ pub(crate) struct ApiResponse {
     pub(crate) status: StatusCode,
     pub(crate) media: &'static str,
     pub(crate) body: Content,
-    /// Instead of `body`, for a page of this node.
+    /// A typed value that replaces `body` when the caller is one of this node's own web pages.
     pub(crate) typed: Option<TypedBody>,
     pub(crate) location: Option<String>,
     pub(crate) version: Option<u64>,

@@ -213,7 +213,7 @@ async fn shake_hands(
     if stream.ready(Interest::READABLE).await?.is_read_closed() {
         return Err(io::Error::other("the client has left"));
     }
-    // Boxed, so that the connections in the queue hold no memory for it.
+    // Box the handshake future, so that connections still in the queue do not reserve memory for it.
     let stream = handshakes.wait_for_client(Box::pin(tls.accept(stream))).await?;
     Ok(Box::new(stream))
 }

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 const LINES_MAX: usize = 1000;
 const LINE_BYTES_MAX: usize = 2048;
 
-/// Global, like the logger that fills it.
+/// The most recent log lines. A global, because the logger that writes them is global too.
 static LINES: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
 
 /// Keeps a line of the log, and forgets the oldest one if there are too many.

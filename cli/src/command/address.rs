@@ -87,7 +87,7 @@ enum Verb {
     },
 }
 
-/// The fields that an address need not have.
+/// The optional fields of an address.
 #[derive(clap::Args)]
 struct Optional {
     /// A name for the address.

@@ -31,7 +31,7 @@ enum Verb {
     List,
     /// End an alarm that does not end by itself.
     Clear {
-        /// The alarm. All others end with their cause.
+        /// The alarm to clear. Other alarms end by themselves when their cause is gone.
         #[arg(value_parser = ["restored", "test_clock", "refunds_waiting"])]
         name: String,
         /// Open a restored shop in spite of what `firstcome reopen --dry-run` finds in the way.

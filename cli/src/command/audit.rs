@@ -74,7 +74,7 @@ fn list(page: &List<AuditEntryBody>) -> String {
     })
 }
 
-/// An entry that the log once ended with.
+/// A previously recorded head of the audit log: an entry's sequence number and hash.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Head {
     seq: u64,
@@ -94,16 +94,16 @@ impl FromStr for Head {
     }
 }
 
-/// The log as far as it was read.
+/// The state of the verification after the audit entries read so far.
 #[derive(Default)]
 struct Chain {
-    /// An entry that it must have.
+    /// A known earlier head that the log must contain.
     head: Option<Head>,
     entries: u64,
     hash: [u8; 32],
-    /// The same as it was shown.
+    /// The last entry's hash in hex, as the API returned it.
     shown_hash: String,
-    /// What does not fit.
+    /// Describes where the hash chain is broken, if it is.
     broken: Option<String>,
 }
 

@@ -14,7 +14,7 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
 
-/// A first order may wait ten minutes for the hosts.
+/// Allows for a first certificate order, which may wait ten minutes for the other hosts.
 const ORDER_TIME: Duration = Duration::from_mins(15);
 
 #[derive(clap::Args)]

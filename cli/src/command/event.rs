@@ -95,7 +95,8 @@ async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow:
         }
         cursor = page.next_cursor;
         if cursor.is_none() {
-            // Everything up to this revision was shown, also if nothing happened in it.
+            // Resume after the response's revision: all events up to it have
+            // been printed, if there were any.
             let revision = response.headers.get("x-revision").and_then(|it| it.to_str().ok());
             revision.unwrap_or(&after).to_owned().clone_into(&mut after);
             tokio::time::sleep(PERIOD).await;

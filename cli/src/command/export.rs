@@ -154,5 +154,5 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Without it, Excel does not take a file for UTF-8.
+/// Excel needs this byte order mark to recognise a file as UTF-8.
 const BYTE_ORDER_MARK: &str = "\u{feff}";

@@ -20,7 +20,7 @@ use firstcome_terminal::output::{Format, cells};
 use firstcome_terminal::parse;
 use serde_json::Value;
 
-/// As long as a node may take.
+/// The timeout for an upload, which matches the node's own time limit.
 const UPLOAD_TIME: Duration = Duration::from_secs(90);
 
 #[derive(clap::Args)]

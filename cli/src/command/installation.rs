@@ -30,7 +30,7 @@ const RESPONSE_TIME: Duration = Duration::from_secs(15);
 /// The lifetime of the local client's token, which is longer than any command waits.
 const TOKEN_SECONDS: u64 = 3600;
 
-/// With this many hosts, any one may fail.
+/// The number of hosts that a shop needs to survive the failure of any one of them.
 const HOSTS: usize = 3;
 
 /// Parses and validates new settings in a temporary folder, before anything is written to the host.

@@ -214,7 +214,7 @@ fn add(file: &Path, format: Format) -> anyhow::Result<Exit> {
 }
 
 fn versions(keyring: &KeyringBody, members: &[MemberBody]) -> String {
-    // A removed member keeps its id, and has no name.
+    // Skip removed members: the keyring still lists their ids, but they have no name.
     let name = |id: &u64| members.iter().find(|it| it.id == *id).map(|it| it.name.as_str());
     let headers = ["VERSION", "STATE", "CHECK", "WRAPPED KEYS", "USERS", "NODES"];
     table_of(&keyring.versions, &headers, |it| {

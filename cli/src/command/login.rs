@@ -61,7 +61,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let (client, tls) = args.endpoint.login_client()?;
-    // Before there is a session that nobody could keep.
+    // Locate the session file before logging in, so that no session is created that cannot be saved.
     let file = SessionFile::locate()?;
     let email = match args.email {
         Some(email) => email,

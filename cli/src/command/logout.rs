@@ -21,14 +21,14 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let mut user = None;
-    // The file may have several of their sessions, and the next command would use another.
+    // The file may hold several sessions of this user. End them all, or the next command would use another.
     while let Some(mut client) = args.endpoint.session_client()?
         && (user.is_none() || user == client.user_id())
     {
         user = client.user_id();
         if !args.local {
             let ended = client.send_ok(op::log_out()).await;
-            // One that has ended needs no logout.
+            // A session that has already ended needs no logout, so ignore that error.
             if let Err(error) = ended
                 && error.downcast_ref::<SessionEnded>().is_none()
             {

@@ -39,7 +39,7 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
 /// no file matches, or if several do.
 fn find(wanted: &str) -> Result<&'static File, String> {
     let link = wanted.split(['#', '?']).next().unwrap_or_default().trim_start_matches("../");
-    // The `type` of a problem document names the page of error codes by its other URL.
+    // Also accept `/docs/errors`, the URL that problem documents use in their `type`.
     let link = if link.ends_with("/docs/errors") { "reference/errors" } else { link };
     if let Some(file) = File::find(link) {
         return Ok(file);

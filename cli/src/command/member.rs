@@ -22,7 +22,7 @@ pub(super) enum Change {
     Promote,
     Demote,
     Remove,
-    /// With this member.
+    /// Replaces the target with the member of this id or name.
     Replace(String),
     Drain,
     Undrain,

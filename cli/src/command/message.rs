@@ -54,7 +54,7 @@ enum Verb {
     },
     /// Mail a text to your own account only.
     Test(Letter),
-    /// Count the people of a sale or a product.
+    /// Count the people that a message about a sale or a product can reach.
     Audience {
         /// Sale (sal_...) or product (prd_...).
         #[arg(value_parser = parse::id)]
@@ -68,7 +68,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Show how far a message is.
+    /// Show the sending progress of a message.
     Show {
         /// Message (msg_...).
         #[arg(value_parser = parse::id)]

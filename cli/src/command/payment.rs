@@ -56,9 +56,9 @@ pub(crate) struct Args {
 enum Outcome {
     /// The provider took the money.
     Captured,
-    /// It did not.
+    /// The provider did not take the money.
     NotCaptured,
-    /// All money that was to go back went back.
+    /// The provider refunded all the money that was owed.
     Refunded,
 }
 
@@ -91,7 +91,7 @@ enum Verb {
     Methods,
     /// Staff: list the payments that need attention.
     List {
-        /// Which ones.
+        /// Only payments that need attention for this reason.
         #[arg(long, default_value = "owed")]
         attention: Attention,
         #[command(flatten)]
@@ -120,7 +120,7 @@ enum Verb {
     },
     /// Staff: list mails and calls to payment providers that are not done, and circuit breakers.
     Calls(Paging),
-    /// Admins: have the provider asked what became of a payment.
+    /// Admins: ask the provider for the current status of a payment.
     Lookup {
         #[arg(help = PAYMENT)]
         id: OrderName,
@@ -135,7 +135,7 @@ enum Verb {
         /// What the provider's books show.
         #[arg(long)]
         outcome: Outcome,
-        /// Where you know it from, for the audit log.
+        /// How you know the outcome, for the audit log.
         #[arg(long)]
         reason: String,
         /// For `captured`: what the provider calls the capture, the paymentKey of Toss Payments or the
@@ -150,10 +150,10 @@ enum Verb {
     ///
     /// Each day is also compared by itself, an hour after its end.
     Reconcile {
-        /// In UTC, such as 2026-12-21.
+        /// Day to reconcile, in UTC, such as 2026-12-21.
         #[arg(long)]
         day: String,
-        /// Whose books.
+        /// Payment provider whose transactions are compared.
         #[arg(long)]
         provider: Provider,
     },

@@ -22,7 +22,8 @@ impl FromStr for Price {
     fn from_str(text: &str) -> Result<Self, PriceError> {
         let price: price::Price = text.parse()?;
         if price.names_its_currency() {
-            // What is wrong in every shop is refused before a node is asked.
+            // A price that names its currency can be validated now, without
+            // asking a node for the shop's currency.
             price.settle(None)?;
         }
         Ok(Self { typed: blank::trim(text).to_owned(), price })

@@ -22,7 +22,7 @@ use super::serve::NodeArgs;
 
 /// A member that takes longer to accept a connection counts as gone.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
-/// Far more than `recover plan --save` writes.
+/// The size limit for a plan file, far above what `recover plan --save` writes.
 const PLAN_BYTES_MAX: usize = 1 << 20;
 
 const ABOUT_THE_BUCKET: &str = "\
@@ -116,7 +116,7 @@ pub(crate) fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
 }
 
 fn apply(dir: &Path, own: &Peer, planned: &Survivor, json: bool) -> anyhow::Result<()> {
-    // The question may have waited for a long time.
+    // The confirmation prompt may have been open for a long time, so check the data directory again.
     if examine(dir)? != *planned {
         return Err(refused("the data directory has changed meanwhile: plan again"));
     }
@@ -159,7 +159,7 @@ impl Plan {
         uses_damaged: bool,
     ) -> anyhow::Result<Self> {
         if own.identity.state == IdentityState::Recovering {
-            // It passed these checks before it was interrupted, and there is no way back.
+            // An interrupted recovery has already passed these checks and cannot be undone, so resume it.
             return Ok(Self { survivors: vec![own.clone()], chosen: own.clone() });
         }
         survivors.retain(|saved| saved.identity != own.identity);

@@ -102,7 +102,7 @@ pub(crate) struct Args {
 }
 
 const STAND_INS: &str = "Stand-ins";
-/// 10 %, in basis points.
+/// The default share of buyers that are scripts in a draw: 10 %, in basis points.
 const SCRIPTS: u16 = 1000;
 const MAIL_DELAY: Duration = Duration::from_millis(300);
 

@@ -14,7 +14,7 @@ use firstcome_terminal::output::{self, Format, cells, table_of};
 
 use super::consent::Consent;
 
-/// The node uploads a backup, and may refund many payments.
+/// A long timeout, because the node uploads a backup and may refund many payments.
 pub(super) const RESPONSE_TIME: Duration = Duration::from_mins(30);
 
 #[derive(clap::Args)]
@@ -85,7 +85,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         _ => "Open the shop?".to_owned(),
     })?;
-    // A node of release 0.6.0 says nothing of the bucket, and takes no references.
+    // A node of release 0.6.0, whose plan has no `bucket`, does not accept `provider_refs`.
     let provider_refs = (args.refund_unknown && plan.bucket.is_some()).then_some(shown);
     let choices = NewReopening {
         refund_unknown: args.refund_unknown,

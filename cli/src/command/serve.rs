@@ -81,7 +81,7 @@ fn parse_address(text: &str) -> Result<String, String> {
     if has_port(text) { Ok(text.to_owned()) } else { Err(invalid_address(text)) }
 }
 
-/// Which node.
+/// The arguments that select the node to run.
 #[derive(clap::Args)]
 pub(super) struct NodeArgs {
     /// Settings file of the cluster; without it, this is a single development node.
@@ -218,7 +218,7 @@ fn start(
         logs_json: as_json && !on_terminal,
     };
     if !args.print_config {
-        // First, so that the message names everything at once.
+        // Check this before `config.check`, so that one error message lists all production problems.
         production::check(config, launch)?;
     }
     config.check()?;

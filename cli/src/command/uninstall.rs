@@ -133,7 +133,7 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let is_ours = |name: &str| name.starts_with(KEY_FILE) || name.starts_with("cluster.toml.old");
     let beside = fs::read_dir(paths.dir()).into_iter().flatten().flatten();
     let keys = beside.filter(|it| it.file_name().to_str().is_some_and(is_ours)).map(|it| it.path());
-    // The record of a data directory elsewhere is in `data`, so that directory goes first.
+    // `data` records the path of a data directory kept elsewhere, so delete that directory before `data`.
     [own_data, Some(data), backups]
         .into_iter()
         .flatten()

@@ -48,7 +48,7 @@ enum Verb {
     },
     /// List the webhooks.
     List(Paging),
-    /// Show a webhook, and how far its deliveries are.
+    /// Show a webhook and its delivery progress.
     Show {
         /// Webhook id (whk_...).
         #[arg(value_parser = parse::id)]

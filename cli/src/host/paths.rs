@@ -196,7 +196,7 @@ impl InstallPaths {
         let text = master.to_file_text();
         let is_there = credentials::load(&key).is_ok_and(|old| old.to_file_text() == text);
         if key.exists() && !is_there {
-            // Somebody's backups may need it.
+            // Keep the old key, because existing backups may need it.
             let kept = move_aside(&key)?;
             output::note(&format!(
                 "warning: this host had another master key, which is now in {}. Keep it for as long \
@@ -254,7 +254,8 @@ impl InstallPaths {
             .chain(usual)
             .chain(data_dir.parent())
             .try_for_each(|dir| self.create_private_dir(dir))?;
-        // `uninstall` gives the backups that it keeps to root.
+        // `uninstall` makes root the owner of the backups that it keeps, so
+        // give them back to the service user.
         let files = usual.and_then(|dir| fs::read_dir(dir).ok()).into_iter().flatten().flatten();
         let mut backups =
             files.map(|it| it.path()).filter(|it| it.extension() == Some("backup".as_ref()));
@@ -262,7 +263,7 @@ impl InstallPaths {
         if DataDir::is_removed(&data_dir) {
             move_aside(&data_dir)?;
         }
-        // The package leaves a permit for a new shop.
+        // Remove the permit to form a new shop that the package installs.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
         permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
         replace(&self.settings_file(), text, 0o644, None)?;

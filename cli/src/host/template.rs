@@ -5,7 +5,7 @@ use std::path::{self, Path, PathBuf};
 use anyhow::Context as _;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// The text of such a file.
+/// The text of a template file.
 pub(crate) struct Template(String);
 
 impl Template {

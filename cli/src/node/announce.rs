@@ -66,7 +66,7 @@ pub(super) fn welcome(
             _ => tracing::info!("the shop is at {url}/"),
         }
     }
-    // The commands find the key in the default directory.
+    // Print example commands only for the default data directory, where they find the master key.
     let is_default = settings.own_entry().is_none() && settings.data_dir() == Path::new("data");
     if !is_default || settings.is_production() || !io::stderr().is_terminal() {
         return;

@@ -25,7 +25,7 @@ const ALARM_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Browsers {
     pub(super) address: SocketAddr,
-    /// `node.step_aside_after`
+    /// How long the node may be unable to sell before it refuses browsers (`node.step_aside_after`).
     pub(super) patience: Duration,
     pub(super) gate: StartupGate,
     pub(super) options: ApiOptions,
@@ -77,7 +77,8 @@ impl Browsers {
                 open.is_none().then_some("the node is starting")
             } else {
                 pause = SLOW_PERIOD;
-                // If nobody sells, the outage page is better than a browser's error.
+                // If no other node can sell either, stay open: the outage page is
+                // better than a connection error.
                 self.node.others_may_serve().await.then_some("it cannot sell, and others may")
             };
             if let Some(why) = why_closed {

@@ -137,7 +137,7 @@ fn local(address: SocketAddr) -> Option<SocketAddr> {
         Err(error) if Errno::from_io_error(&error) == Some(Errno::AFNOSUPPORT) => {
             address.ip().is_unspecified().then(|| (Ipv4Addr::UNSPECIFIED, address.port()).into())
         }
-        // The real attempt reports any other error.
+        // Ignore other errors here: the real `bind` reports them.
         _ => Some(address),
     }
 }

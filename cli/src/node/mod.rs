@@ -48,7 +48,7 @@ use self::signals::exit_with_parent;
 use crate::host::in_backup::SavedHost;
 use crate::host::settings::{SettingsFile, browser_ports};
 
-/// Builders' clocks may differ by this much: a day.
+/// How far the clock may be behind this build's commit time: a day, since clocks and time zones differ.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 
 /// How to start a node, apart from its settings.
@@ -57,7 +57,7 @@ const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 pub(crate) struct Launch {
     /// Form a new cluster if all data directories are empty.
     pub(crate) bootstrap: bool,
-    /// The same, but only with a [`permit`].
+    /// Like `bootstrap`, but only if a [`permit`] file exists.
     pub(crate) form_once: bool,
     /// With an empty data directory, ask the listed nodes what to do.
     pub(crate) form_or_join: bool,
@@ -128,7 +128,7 @@ async fn serve(
     let options =
         setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
     let mut peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
-    // A new host could not be given certificate files.
+    // Admit joining hosts only if no certificate files are configured, because a new host would lack them.
     let offered_key =
         shared_key.clone().filter(|_| addresses.peer.is_some() && services.certificates.is_empty());
     let admits_hosts = offered_key.is_some();
@@ -145,7 +145,8 @@ async fn serve(
     let options = Options {
         join,
         peer_keys,
-        // `init --from` sets a host up as `join` does, so it can use the settings of the same hosts.
+        // Backups include the host's settings, for `init --from`, only if
+        // `join` could use those settings too.
         backup_attachment: admits_hosts.then(|| SavedHost::attachment(config)).flatten(),
         awaits_original_search: true,
         idle_threads: Some(runtimes.idle_threads.clone()),

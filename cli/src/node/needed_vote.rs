@@ -21,7 +21,7 @@ pub(super) async fn wait_until_spared(node: &Node) {
     let asked_at = Instant::now();
     let mut limit = Duration::ZERO;
     loop {
-        // During an election there is no status, and the last limit stays.
+        // The status is unavailable during an election, so keep the previous limit.
         if node.leader_name().is_some()
             && let Ok(status) = node.cluster(false).await
         {
@@ -43,7 +43,7 @@ fn wait_limit(status: &ClusterStatus, own: u64) -> Duration {
     let is_voter = |member: &Member| member.role == MemberRole::Voter;
     let has_vote = status.members.iter().any(|member| member.id == own && is_voter(member));
     let quorum = status.quorum();
-    // A single voter is not spared by one more.
+    // A lone voter does not wait: even with a second voter, the quorum would still need it.
     if !has_vote || quorum.voters < 2 || quorum.can_lose() != Some(0) {
         return Duration::ZERO;
     }

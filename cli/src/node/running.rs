@@ -86,7 +86,8 @@ impl Running {
             }
             never = systemd::tell(|| keyring.not_ready()) => match never {},
         }
-        // The next leader goes on with what is under way; a mail or an event is sent again.
+        // Stop the workers at once. The next leader resumes their work, and
+        // may send a mail or an event again.
         drop(workers);
         let stopped_in_order = async {
             // Even if the server failed or is stuck, the node's files should be closed properly.
@@ -116,7 +117,7 @@ async fn end_failed(node: &Node, server: &mut Server, (code, reason): (i32, Stri
     }
     let exit = Exit::of_code(code);
     if exit == Exit::Removed {
-        // As somebody asked.
+        // The removal was requested, so it is not logged as an error.
         tracing::info!(code, advice = exit.advice(), "stopped: {reason}");
         server.drain(LEAVE_LIMIT).await;
     } else {

@@ -20,7 +20,7 @@ use tokio::runtime::{Builder, Runtime};
 pub(super) struct Runtimes {
     raft: Runtime,
     api: Runtime,
-    /// Of the `api` runtime.
+    /// Tracks the idle threads of the `api` runtime.
     pub(super) idle_threads: Arc<IdleThreads>,
 }
 

@@ -119,7 +119,7 @@ pub(super) fn raft_options(
         let accepted = shared_key.filter(|_| settings.accepts_master_key());
         options.peer_keys = accepted.map_or_default(MasterKey::peer_keys);
         options.forms_or_joins = launch.form_or_join;
-        // Without a peer port, the only listed node has nobody to ask.
+        // A node without a peer port is the only listed node, so it forms the cluster without asking others.
         let is_alone = launch.form_or_join && peer_listen.is_none();
         options.bootstrap = (launch.bootstrap || is_alone) && settings.listed_entry().is_some();
     } else {

@@ -47,7 +47,8 @@ fn collect_if_due(size: usize) {
         UNCOLLECTED.set(UNCOLLECTED.get().saturating_add(size));
         if UNCOLLECTED.get() >= UNCOLLECTED_BYTES_MAX {
             UNCOLLECTED.set(0);
-            // SAFETY: it touches no block that is in use, and allocates nothing through this allocator.
+            // SAFETY: `mi_collect` touches no block that is in use, and
+            // allocates nothing through this allocator.
             unsafe { mi_collect(false) }
         }
     }
@@ -59,7 +60,8 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         collect_if_due(layout.size());
-        // SAFETY: the caller's promises are passed on, and a natural block has the alignment.
+        // SAFETY: the caller upholds `alloc`'s contract, and `mi_malloc` is
+        // aligned enough if `is_natural` holds.
         unsafe {
             if is_natural(layout.size(), layout.align()) {
                 mi_malloc(layout.size()).cast()
@@ -103,14 +105,14 @@ unsafe impl GlobalAlloc for Allocator {
 /// between costs a page fault for every 4 KiB.
 #[expect(unsafe_code, reason = "mimalloc has no other way to set an option")]
 pub fn delay_purges() {
-    // SAFETY: it checks the option's number and stores an integer; no pointer is involved.
+    // SAFETY: the function checks the option's number and stores an integer; no pointer is involved.
     unsafe { mi_option_set_default(mi_option_purge_delay, PURGE_DELAY_MS) }
 }
 
 /// Returns freed memory to the kernel now.
 #[expect(unsafe_code, reason = "mimalloc has no other way to purge")]
 pub fn purge() {
-    // SAFETY: any thread may call it at any time, and it touches no block that is in use.
+    // SAFETY: any thread may call `mi_collect` at any time, and it touches no block that is in use.
     unsafe { mi_collect(true) }
 }
 

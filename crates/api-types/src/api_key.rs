@@ -84,7 +84,7 @@ pub struct ApiKeyRequest {
     /// The user whose permissions it uses; the caller unless sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner_id: Option<String>,
-    /// 1 to 31536000, which is 365 days; 90 days unless sent.
+    /// The key's lifetime: 1 to 31536000 seconds (365 days). The default is 90 days.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 31_536_000)]
     pub ttl_seconds: Option<i64>,

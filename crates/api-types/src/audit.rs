@@ -82,7 +82,7 @@ pub struct OrdersRevealBody {
 pub struct OrderCustomerBody {
     pub order_id: String,
     pub customer_id: String,
-    /// That of their account, or else the recipient.
+    /// The name in the customer's account, or else the recipient's name.
     pub name: Option<String>,
     pub email: Option<String>,
     /// The language of their account.
@@ -124,9 +124,9 @@ pub struct AuditEntryBody {
     /// The name of the command.
     #[schema(example = "OrderShip")]
     pub action: String,
-    /// The id of what it was done to, or a word for it.
+    /// The id of the affected object, or a keyword if it has no id.
     pub target: String,
-    /// Why, where staff have to say.
+    /// The reason that staff gave, for actions that require one.
     pub reason: Option<String>,
     /// The reason as the hash covers it, in hex.
     pub reason_sealed: Option<String>,

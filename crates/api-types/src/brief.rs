@@ -129,7 +129,7 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         (product, shop),
     );
     let mut bytes = serde_json::to_vec(&shown).unwrap_or_default();
-    // Without a day of its own, a sale has the same hash as on the nodes of earlier releases.
+    // Hash `ships_from` only if it is set, so that other sales keep the hash that earlier releases compute.
     bytes.extend(ships_from.iter().flat_map(|day| day.bytes()));
     bytes.extend(pickup_instructions.iter().flat_map(|text| text.bytes()));
     let never_stocked = sale.variants.iter().filter(|it| it.never_stocked);

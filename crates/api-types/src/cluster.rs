@@ -92,7 +92,7 @@ pub struct MemberBody {
     pub certificate_expires_at: Option<String>,
 }
 
-/// The voters, counted.
+/// The numbers of voters that are available and needed for a quorum.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Quorum)]
 pub struct QuorumBody {

@@ -128,7 +128,7 @@ pub struct ConnectionTestBody {
     pub node: String,
     /// Whether the service accepts the shop.
     pub passed: bool,
-    /// Why not.
+    /// The error code, if the test failed.
     #[schema(example = "smtp_login")]
     pub code: Option<Cow<'static, str>>,
     /// Why the test failed and how to fix it, in English.

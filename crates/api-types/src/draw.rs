@@ -33,7 +33,7 @@ pub struct DrawBody {
     #[serde(default)]
     #[schema(required = true)]
     pub closed_before_draw: bool,
-    /// Leaves, those of entries that were given up included.
+    /// The number of leaves, including those of entries that were given up.
     pub entries: u32,
     /// The RFC 9162 Merkle tree hash of the leaves.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -67,7 +67,7 @@ impl DrawBody {
             Randomness::Beacon(chain) => Some(BeaconBody::of(chain)),
             Randomness::Local { .. } => None,
         });
-        // Local randomness comes for every frozen list.
+        // With local randomness, a frozen list is always drawn, even if the sale closes.
         let is_to_come = draw.randomness.is_some() || (draw.root.is_some() && beacon.is_none());
         Self {
             closed_before_draw: sale.closed && !is_to_come,
@@ -141,7 +141,7 @@ impl LeafBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = EntryDraw)]
 pub struct EntryDrawBody {
-    /// Of its leaf.
+    /// The index of the entry's leaf in the draw's list.
     pub index: u32,
     /// The SHA-256 of the entry's id and `salt`.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -149,7 +149,7 @@ pub struct EntryDrawBody {
     /// Only the owner sees it.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub salt: String,
-    /// The cluster's, over the sale's id, `index` and `leaf`.
+    /// The cluster's signature over the sale's id, `index` and `leaf`.
     #[schema(example = "9f86d081884c7d65")]
     pub signature: String,
     /// 0 is served first; `null` until the draw.
@@ -187,7 +187,7 @@ pub struct WaitlistsBody {
     pub state: words::SaleState,
     /// The most entries that become orders in one second, over all lines; `null`: any number.
     pub admit_per_second: Option<u32>,
-    /// One for each variant, or the sale's only one.
+    /// One line for each variant, or a single line if the sale has no variants.
     pub lines: Vec<WaitlistBody>,
     /// The whole sale, as its brief event stream shows it.
     #[serde(default)]
@@ -206,7 +206,7 @@ impl WaitlistsBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LineState)]
 pub struct WaitlistBody {
-    /// `sal_...`: what its entries name.
+    /// `sal_...`: the sale that this line's entries name.
     pub sale_id: String,
     /// `null` without a draw.
     pub draw: Option<words::DrawState>,
@@ -214,7 +214,7 @@ pub struct WaitlistBody {
     pub entries: u32,
     /// The first place of the draw that has not had its turn; 0 without a draw.
     pub cursor: u32,
-    /// Entries in line, of the draw and later ones.
+    /// The number of waiting entries, including those that joined after the draw.
     pub waiting: u32,
     /// As far as the sale discloses it.
     pub stock: StockBody,

@@ -14,7 +14,7 @@ pub struct EffectBody {
     /// Always `effect`.
     #[schema(example = "effect")]
     pub object: Cow<'static, str>,
-    /// `eff_...`; of a mail also its `Message-ID`.
+    /// `eff_...`. For a mail, this is also used in its `Message-ID`.
     pub id: String,
     pub kind: words::EffectKind,
     /// What the mail is about, or what the provider is asked.
@@ -59,12 +59,12 @@ pub struct BreakerBody {
     /// `mail`, or a payment provider: `sandbox`, `toss` or `stripe`.
     #[schema(example = "mail")]
     pub target: Cow<'static, str>,
-    /// Of which node.
+    /// The node that this circuit breaker belongs to.
     pub node: String,
     pub state: words::BreakerState,
     /// Failures in a row.
     pub failures: u32,
-    /// How long until an open one lets an attempt through.
+    /// Seconds until an open circuit breaker allows the next attempt.
     pub retry_in_seconds: Option<u64>,
 }
 

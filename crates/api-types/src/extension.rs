@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Either of the two.
+/// A later payment deadline. Send either `pay_by` or `add_seconds`.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "add_seconds": 600 }))]
@@ -14,7 +14,7 @@ pub struct NewExtension {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
-    /// How much later than now planned it ends.
+    /// Seconds to add to the current deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1_209_600)]
     pub add_seconds: Option<i64>,

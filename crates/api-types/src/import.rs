@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
 
-/// Ends each error that a mapping can settle.
+/// The hint appended to each error that mapping a column can fix.
 pub const MAPPING_HINT: &str = "; to say what a column is, in any language, choose it under Columns in the console, or map it with --column TITLE=FIELD (API: column)";
 
 /// The code of the note that shows the values of a column that is not read.
@@ -137,7 +137,7 @@ impl ImportNote {
     }
 }
 
-/// A line that was refused by itself.
+/// A line that was refused without failing the rest of the import.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct RefusedLine {
     pub line: usize,

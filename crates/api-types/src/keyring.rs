@@ -16,9 +16,9 @@ pub struct KeyringBody {
     /// Always `keyring`.
     #[schema(example = "keyring")]
     pub object: Cow<'static, str>,
-    /// By number.
+    /// The versions of the master key, sorted by number.
     pub versions: Vec<MasterVersionBody>,
-    /// The keys of the cluster, those of one name by number.
+    /// The keys of the cluster. Keys with the same name are sorted by number.
     pub keys: Vec<ClusterKeyBody>,
 }
 
@@ -65,7 +65,7 @@ pub struct MasterVersionBody {
     /// Its number in the key files.
     pub version: u32,
     pub state: words::MasterKeyState,
-    /// Since when.
+    /// When the version entered its current `state`.
     #[schema(format = DateTime)]
     pub since: String,
     /// The first 8 hex digits of its check value: the same on nodes with the same key.
@@ -113,7 +113,7 @@ impl KeyCopyProof {
     pub const LABEL: &'static str = "key copy";
 }
 
-/// A copy of the master key has the active version.
+/// Confirms that a copy of the master key contains the active version.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = KeyCopyCheck)]
 pub struct KeyCopyBody {
@@ -124,7 +124,7 @@ pub struct KeyCopyBody {
     pub version: u32,
 }
 
-/// A key is to be replaced.
+/// A request to rotate a key.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "after_seconds": 600 }))]

@@ -82,7 +82,7 @@ pub struct LeaderTransferBody {
     pub leader_id: u64,
 }
 
-/// The snapshot.
+/// The result of a snapshot request.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Snapshot)]
 pub struct SnapshotBody {

@@ -110,7 +110,7 @@ impl From<Audience> for MessageAudience {
     }
 }
 
-/// A message for the caller alone.
+/// A test message, which is sent only to the caller.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MessageTest {

@@ -53,7 +53,7 @@ pub struct Operation {
     /// Unique: the `operationId` of OpenAPI, and the scope of idempotency keys.
     pub name: &'static str,
     pub verb: Verb,
-    /// With `{parameters}`.
+    /// The path template, with placeholders such as `{id}`.
     pub path: &'static str,
     /// The media type and the schema of its request.
     pub body: Option<(&'static str, SchemaOf)>,
@@ -76,7 +76,7 @@ pub const fn schema_of<T: ToSchema>() -> SchemaOf {
     SchemaOf { name: T::name, schema: <T as PartialSchema>::schema, nested: T::schemas }
 }
 
-/// What a success carries.
+/// The kind of body in a successful response.
 #[derive(Clone, Copy)]
 pub enum Success {
     Empty,
@@ -303,7 +303,7 @@ macro_rules! operations {
             use super::*;
             use $crate::operation as of;
 
-            /// What its route serves.
+            /// The operation's method, path and body types.
             pub const OPERATION: &of::Operation = &of::Operation {
                 name: stringify!($name),
                 verb: of::Verb::$verb,

@@ -45,7 +45,7 @@ pub struct OrderBody {
     /// What the shop calls its own customer, for staff with `pii:reveal`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
-    /// Whose `external_subject` it is.
+    /// The issuer that assigned `external_subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     pub lines: Vec<LineBody>,
@@ -175,7 +175,7 @@ pub struct OrderBody {
     /// When the goods arrived, and when the period for a withdrawal ends or ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withdrawal_period: Option<PeriodBody>,
-    /// Why it is listed for staff.
+    /// The reasons why the order needs the attention of staff.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attention: Vec<words::OrderConcern>,
     /// Its lines as they were paid for, if an exchange has changed them since.
@@ -255,7 +255,7 @@ pub struct LineBody {
     /// The product's name when the order was placed.
     #[schema(example = "Lamp")]
     pub name: String,
-    /// Of a variant.
+    /// The variant's options, such as its size. Empty for other products.
     #[serde(default)]
     #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
@@ -687,7 +687,7 @@ pub struct NewCancellation {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "lines": [{ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }] }))]
 pub struct NewReturn {
-    /// The units that go back. The order goes on with the rest.
+    /// The units to return. The rest of the order is not affected.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
@@ -700,7 +700,7 @@ pub struct NewExchange {
     /// The `sale_id` or `product_id` of a line.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub from: String,
-    /// That of another variant of the same product.
+    /// The `sale_id` or `product_id` of another variant of the same product.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
     pub to: String,
     #[schema(minimum = 1, maximum = 100)]

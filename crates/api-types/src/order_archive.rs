@@ -76,7 +76,7 @@ pub struct ArchivedOrderBody {
     pub payment: Option<PaymentDetailsBody>,
 }
 
-/// The members by the state of their copy of a file.
+/// The members, grouped by the state of their copy of an archive file.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ArchiveCopies)]
 pub struct CopiesBody {
@@ -85,10 +85,10 @@ pub struct CopiesBody {
     pub object: Cow<'static, str>,
     /// Number of the file.
     pub file: u64,
-    /// Its checksum matches there.
+    /// The members whose copy matches the checksum.
     pub intact: Vec<String>,
     /// It is absent or damaged there. These members now fetch it from the others.
     pub missing: Vec<String>,
-    /// They did not answer.
+    /// The members that did not respond.
     pub unreachable: Vec<String>,
 }

@@ -22,7 +22,7 @@ pub struct OrderCountsBody {
     pub pre_orders: OrderCount,
     /// Paid, without a parcel.
     pub to_hand_over: OrderCount,
-    /// Listed for staff.
+    /// Orders that need the attention of staff.
     pub attention: OrderCount,
     /// A return is requested.
     pub returns: OrderCount,

@@ -167,7 +167,7 @@ impl DrawTermsBody {
     }
 }
 
-/// A change while entrants waited.
+/// A change to the terms of a draw, made while entrants were waiting.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawTermsChange)]
 pub struct DrawChangeBody {
@@ -194,7 +194,7 @@ impl DrawChangeBody {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawUnits)]
 pub struct UnitsBody {
-    /// Free when the list was fixed.
+    /// Units that were available when the list of entries was frozen.
     pub at_freeze: u64,
     /// Put in by staff since.
     pub added: u64,
@@ -202,9 +202,9 @@ pub struct UnitsBody {
     pub withdrawn: u64,
     /// Held or bought by places of the draw. Scrapped units stay here.
     pub to_the_draw: u64,
-    /// The same for later entries and direct orders.
+    /// Units held or bought through later entries and direct orders.
     pub to_others: u64,
-    /// The rest, also after the closing.
+    /// The remaining units, including those that were unsold when the sale closed.
     pub free: u64,
     /// Withdrawn, given to others or free at the closing, while an entry of the draw would have fitted.
     pub past_entrants: u64,
@@ -216,7 +216,7 @@ pub struct UnitsBody {
 pub struct FatesBody {
     /// With an unpaid order.
     pub holding: u32,
-    /// After shipping or a handover, a place stays here.
+    /// Places whose order was paid, including orders that were shipped or handed over.
     pub paid: u32,
     /// The order expired, or its payment failed.
     pub unpaid: u32,
@@ -224,9 +224,9 @@ pub struct FatesBody {
     pub left: u32,
     /// The buyer had reached the limit.
     pub over_limit: u32,
-    /// Passed, without losing the place.
+    /// Places that were passed over and are still waiting.
     pub waiting: u32,
-    /// Staff or a setting took the turn, or any of the units.
+    /// Places that lost their turn, or any of their units, because of staff or a setting.
     pub removed_by_shop: u32,
 }
 
@@ -241,7 +241,7 @@ pub struct PlacesBody {
     pub data: Vec<PlaceBody>,
     /// The `cursor` of the next page; `null` on the last.
     pub next_cursor: Option<String>,
-    /// That of the outcome which this page is of.
+    /// The `revision` of the outcome that this page belongs to.
     pub revision: u64,
 }
 

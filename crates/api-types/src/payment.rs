@@ -41,7 +41,7 @@ pub struct PaymentBody {
     pub decline_code: Option<String>,
     /// Money that was taken, and whether it goes back.
     pub captures: Vec<CaptureBody>,
-    /// Money that is confirmed back.
+    /// The sum of the confirmed refunds.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub refunded: MoneyBody,
@@ -167,7 +167,7 @@ pub struct CheckoutBody {
     pub url: Option<String>,
 }
 
-/// Money that goes back, or went back, or was meant to.
+/// A refund, which may be pending, completed or failed.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Refund)]
 pub struct RefundBody {
@@ -212,7 +212,7 @@ pub struct DisputeBody {
     pub due_at: Option<String>,
 }
 
-/// A provider that will never take a payment.
+/// A provider that cannot accept this payment, and the reason.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PaymentRefusal)]
 pub struct RefusalBody {
@@ -248,7 +248,7 @@ pub struct PaymentDetailsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub test: bool,
-    /// Where the order is.
+    /// The status of the order.
     pub order_status: words::OrderStatus,
     /// When the unpaid order stops holding its units.
     #[schema(format = DateTime)]
@@ -257,7 +257,7 @@ pub struct PaymentDetailsBody {
     pub provider_refs: Vec<String>,
     /// What the provider is being asked.
     pub next_call: Option<words::ProviderCall>,
-    /// Money that has to go back and is not confirmed back.
+    /// Money that must be refunded and is not yet confirmed as refunded.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub owed: MoneyBody,
@@ -408,7 +408,7 @@ impl PaymentDetailsBody {
     }
 }
 
-/// Why staff do this.
+/// The reason for a staff action.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = Lookup)]
@@ -418,7 +418,7 @@ pub struct AuditReason {
     pub reason: String,
 }
 
-/// What staff know.
+/// The outcome of a payment, as staff have established it.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "reason": "The bank says so.", "outcome": "not_captured" }))]

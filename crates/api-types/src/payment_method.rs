@@ -54,7 +54,7 @@ pub struct MethodBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "automatic")]
     pub methods: Option<String>,
-    /// Why it does not take the total that the request names.
+    /// Why the provider does not accept the total given in the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::ProviderRefusal>,
 }

@@ -35,14 +35,14 @@ pub struct ProblemBody {
     pub early: bool,
     /// Where to join the waitlist, if there is one.
     pub waitlist_url: Option<String>,
-    /// Of `price_changed`: what the order would cost now.
+    /// For `price_changed`: what the order would cost now.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub total: Option<MoneyBody>,
     /// Of `orders_open`: `open_orders`, `money_owed`, or both. Of `draw_intervention`: the fields of the
     /// outcome that would grow.
     #[serde(default)]
     pub causes: Vec<String>,
-    /// Of a refused import: how the file was understood.
+    /// For a refused import: how the file was interpreted.
     pub file: Option<Box<ImportedFile>>,
 }
 

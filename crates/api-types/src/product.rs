@@ -53,10 +53,10 @@ pub struct ProductBody {
     pub sale_only: bool,
     /// The tax rate that its price includes: 1900 is 19 %. `null`: the shop's.
     pub tax_basis_points: Option<u16>,
-    /// Of a variant: `prd_...`
+    /// For a variant: the id of its parent product, `prd_...`
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
-    /// Of a variant: what sets it apart.
+    /// For a variant: the options that distinguish it, such as its size.
     #[serde(default)]
     #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
@@ -247,7 +247,7 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 10_000)]
     pub tax_basis_points: Option<u16>,
-    /// Makes it a variant of this product, which may have 100.
+    /// Creates a variant of the product with this id. A product can have up to 100 variants.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
@@ -277,7 +277,7 @@ patch! {
         /// Orders that are not shipped get the new date, and their buyers a mail. `null` removes it.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
-        /// Orders that exist keep theirs. `null` removes it.
+        /// The deadline for buyers to cancel a paid order. Existing orders keep theirs. `null` removes it.
         #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
         pub cancel_until: Option<String>,
         /// In the currency of the product. Sales with `follows_product` take it until they open.

@@ -9,7 +9,7 @@ pub struct ProductFlag {
     pub name: &'static str,
     /// Its value in a product.
     pub of: fn(&Product) -> bool,
-    /// Makes an update set it.
+    /// Sets the flag in a `ProductUpdate`.
     pub set: fn(&mut ProductUpdate, bool),
 }
 

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use crate::money::MoneyBody;
 use crate::{rfc3339, words};
 
-/// What to compare.
+/// The day and the payment provider to reconcile.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "day": "2026-12-21", "provider": "toss" }))]
@@ -51,11 +51,11 @@ impl ReconciliationBody {
     }
 }
 
-/// What came out.
+/// The result of a reconciliation.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ReconciliationReport)]
 pub struct ReportBody {
-    /// What happened later may be missing.
+    /// When the comparison began. Later transactions may be missing.
     pub began_at: String,
     /// Payments that were compared.
     pub compared: u64,
@@ -81,7 +81,7 @@ impl ReportBody {
 #[schema(as = ReconciliationFinding)]
 pub struct FindingBody {
     pub difference: words::ReconciliationDifference,
-    /// What the provider calls the money.
+    /// The provider's reference for the transaction.
     pub provider_ref: String,
     /// `pay_...`
     pub payment_id: String,

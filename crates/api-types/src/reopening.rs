@@ -74,7 +74,7 @@ pub struct DoubtfulDraw {
     pub same_result: bool,
 }
 
-/// Money of a buyer whose order was lost.
+/// A payment at a provider whose order is missing from the restored data.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct UnknownPayment {
     /// `stripe` or `toss`. Later releases may add others.

@@ -14,7 +14,7 @@ pub struct RevenueBody {
     /// Always `revenue`.
     #[schema(example = "revenue")]
     pub object: Cow<'static, str>,
-    /// The shop's, in which the days begin.
+    /// The shop's time zone, which determines when each day begins.
     #[schema(example = "Europe/Berlin")]
     pub time_zone: String,
     /// Of a shop with orders from before feature level 3: what moved before this is not counted.
@@ -37,7 +37,7 @@ pub struct DayBody {
     pub orders: u64,
     /// All money that was taken.
     pub paid: MoneyBody,
-    /// Money that went back or has to, also by a lost dispute.
+    /// Money that was refunded or is owed back, including lost disputes.
     pub refunded: MoneyBody,
     /// `paid` less `refunded`, with tax. It may be below 0.
     pub net: MoneyBody,

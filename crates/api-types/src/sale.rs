@@ -75,7 +75,7 @@ pub struct SaleBody {
     pub access: words::SaleAccess,
     pub paused: bool,
     pub state: words::SaleState,
-    /// Of a sale over variants: their sum.
+    /// The stock. For a sale with variants, this is the sum over all of them.
     pub stock: StockBody,
     /// Of a sale over variants. Orders and waitlist entries name the `sale_id` of one.
     #[serde(default)]
@@ -156,7 +156,7 @@ impl SaleContext<'_> {
 pub fn phase(context: &SaleContext<'_>) -> Phase {
     let of_variants = context.variants.iter().map(Variant::available);
     let available = of_variants.fold(context.pool.balances.available, u64::saturating_add);
-    // A draft has sold nothing, and may get its units only when it is published.
+    // Never show a draft as sold out: it may get its units only when it is published.
     let available = available.max(context.sale.extra.is_draft.into());
     context.sale.phase(context.discontinued, available, context.now)
 }
@@ -238,7 +238,7 @@ impl SaleBody {
     /// its own price or has already opened.
     pub fn keeps_its_price(&self) -> bool {
         let has_opened = matches!(self.state, words::SaleState::Open | words::SaleState::SoldOut);
-        // A paused sale may have opened too: it was last written after that.
+        // A paused sale has opened too if it was last updated at or after its opening time.
         !self.follows_product || has_opened || self.opens_at <= self.updated_at
     }
 
@@ -448,12 +448,12 @@ patch! {
         pub waitlist: bool,
         /// Replaces the whole opening. Only before the sale opens, and before anybody has entered its draw.
         pub opening: NewOpening,
-        /// `null`: any number.
+        /// The most waitlist entries that become orders per second; `null` for no limit.
         #[schema(minimum = 1, maximum = 100_000)]
         pub admit_per_second: Option<u32>,
         /// Counts for later orders and entries; `null`: the setting of the cluster.
         pub limit_by: Option<Vec<Identity>> as Option<Vec<words::Identity>>,
-        /// Counts for later orders and entries.
+        /// Who may buy. Applies only to later orders and waitlist entries.
         pub access: Access as words::SaleAccess,
         /// Moves the day of this sale's unshipped orders, and mails their buyers; `null`: that of the product.
         /// The only field of a closed sale.
@@ -527,7 +527,7 @@ pub struct SaleUpdate {
     pub price: Option<MoneyBody>,
     /// As far as the sale discloses it.
     pub stock: StockBody,
-    /// Of a sale over variants.
+    /// The variants, if the sale has any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<SaleVariantBody>,
 }

@@ -22,10 +22,10 @@ pub struct SaleTotalsBody {
     /// All money that was taken.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub paid: MoneyBody,
-    /// Money that is confirmed back.
+    /// The sum of the confirmed refunds.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub refunded: MoneyBody,
-    /// Money that has to go back and is not confirmed back.
+    /// Money that must be refunded and is not yet confirmed as refunded.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub owed: MoneyBody,
     /// Money that lost disputes took back.
@@ -38,7 +38,7 @@ pub struct SaleTotalsBody {
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub tax: MoneyBody,
-    /// The part of it that `refunded` includes.
+    /// The part of `tax` that is included in `refunded`.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub refunded_tax: MoneyBody,
@@ -56,7 +56,7 @@ pub struct SaleTotalsBody {
     pub call_off: Option<CallOffBody>,
 }
 
-/// How far calling a sale off is.
+/// The progress of calling off a sale.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = CallOff)]
 pub struct CallOffBody {
@@ -73,6 +73,6 @@ pub struct CallOffBody {
     /// Places in line that are still to be ended.
     #[schema(example = 0)]
     pub entries_left: u32,
-    /// The mail to its people.
+    /// The message that tells the sale's buyers and waitlist about the call-off.
     pub message: MessageBody,
 }

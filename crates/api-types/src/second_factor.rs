@@ -19,7 +19,7 @@ pub struct SecondFactorBody {
     pub object: Cow<'static, str>,
     /// Whether logins ask for a code.
     pub enabled: bool,
-    /// Whether the shop requires one of the caller.
+    /// Whether the shop requires the caller to have a second factor.
     pub required: bool,
     /// Recovery codes that were not used yet.
     pub recovery_codes_left: usize,
@@ -54,7 +54,7 @@ pub struct SecondFactorSetupBody {
     /// The key to type into the app, in base 32. TOTP with SHA-1, six digits and 30 seconds.
     #[schema(example = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ")]
     pub secret: String,
-    /// The same for a QR code.
+    /// The same key as an `otpauth://` URI, for a QR code.
     #[schema(example = "otpauth://totp/Shop:kim@example.com?secret=GEZDGNBV&issuer=Shop")]
     pub uri: String,
     /// Until when the first code is accepted.
@@ -69,7 +69,7 @@ pub struct SecondFactorConfirmRequest {
     pub code: String,
 }
 
-/// Both factors, for a change to the second.
+/// The password and a second-factor code, which are both needed to change the second factor.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SecondFactorChangeRequest {

@@ -74,9 +74,9 @@ pub struct SessionBody {
     pub object: Cow<'static, str>,
     /// `ses_...`
     pub id: String,
-    /// `issued`: by a shop's server.
+    /// How the session began. `issued` means that the shop's own server requested it.
     pub kind: words::SessionKind,
-    /// Whether it is the one that asks.
+    /// Whether this is the session that made the request.
     pub current: bool,
     pub created_at: String,
     /// When it was renewed last.

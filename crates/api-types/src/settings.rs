@@ -196,7 +196,7 @@ patch! {
         pub refund_limit: Option<i64>,
         pub max_pending_orders: u32,
         pub waitlist_cap: u32,
-        /// The account always counts.
+        /// What counts as one person for purchase limits. The account always counts, even if not listed.
         pub limit_by: Vec<Identity> as Vec<words::Identity>,
         pub line_mails: bool,
         pub buyer_mails_per_day: u32,
@@ -247,7 +247,8 @@ impl SettingsChange {
             || transfer_ms.is_some();
         let commit_within_ms = self.commit_within_seconds.map(|it| it.saturating_mul(1000));
         is_named.then(|| SettingsExtra {
-            // A program may send back the settings that it has read, also below this setting's level.
+            // Drop the default value, so that a client can send back what it
+            // read even below this setting's level.
             commit_within_ms: commit_within_ms
                 .or(old.commit_within_ms)
                 .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),

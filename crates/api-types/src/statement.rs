@@ -69,7 +69,7 @@ pub struct StatementOrder {
     #[schema(example = "K0F3QZ")]
     pub number: Option<String>,
     pub status: OrderStatus,
-    /// What it lacks if it is unpaid, and otherwise its total.
+    /// The amount still due if the order is unpaid, and otherwise its total.
     pub amount: MoneyBody,
 }
 

@@ -25,7 +25,7 @@ pub struct StockBody {
     /// The state of the sale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<words::SaleState>,
-    /// `low`: up to the larger of 10 and 5 % of stocked.
+    /// The approximate stock. `low` means at most 10 units or 5 % of `stocked`, whichever is more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub level: Option<words::StockLevel>,
     #[serde(flatten)]

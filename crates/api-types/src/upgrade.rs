@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::cluster::MemberBody;
 
-/// How far an upgrade is.
+/// The progress of an upgrade.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Upgrade)]
 pub struct UpgradeBody {

@@ -28,7 +28,7 @@ pub struct UserBody {
     /// What the shop calls its own user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
-    /// Whose `external_subject` it is.
+    /// The issuer that assigned `external_subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     pub role: words::Role,
@@ -67,7 +67,7 @@ pub struct StaffUserBody {
     /// What the shop calls its own user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
-    /// Whose `external_subject` it is.
+    /// The issuer that assigned `external_subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// Whether their logins ask for a code.
@@ -88,7 +88,7 @@ patch! {
     #[derive(Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "role": "support" }))]
     pub struct UserChange {
-        /// Staff need an account with a password.
+        /// The new role. A staff role requires an account with a password.
         pub role: String as words::Role,
         /// `true` blocks the user, `false` unblocks them.
         pub blocked: bool,

@@ -29,7 +29,7 @@ pub fn full_name(name: &str, options: &Options) -> String {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = ProductVariant)]
 pub struct ProductVariantBody {
-    /// `prd_...`: a product like any other, but for lists.
+    /// `prd_...`. A variant works like any other product, except that product lists leave it out.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
     #[schema(value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]

@@ -12,7 +12,7 @@ use crate::address::DeliveryAddress;
 use crate::draw::EntryDrawBody;
 use crate::{rfc3339, words};
 
-/// Positions in a line without a draw are counted up to here.
+/// The highest position that is counted in a line without a draw.
 pub const POSITION_MAX: u32 = 1_000;
 
 /// A place in the line for a sale or a product.

@@ -30,7 +30,7 @@ pub struct WebhookBody {
     /// Who disabled it; `failures`: there was no success for 3 days; `gone`: the server answered
     /// 410.
     pub disabled_by: Option<words::WebhookDisabler>,
-    /// Until when the last secret signs as well.
+    /// Until when deliveries are also signed with the previous secret.
     #[schema(format = DateTime)]
     pub old_secret_until: Option<String>,
     /// `REVISION:OFFSET`: everything up to this event was delivered, or is not wanted.
@@ -48,7 +48,7 @@ pub struct WebhookBody {
     pub revision: u64,
 }
 
-/// A gap in what a webhook was told.
+/// A range of events that a webhook never received.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = MissedEvents)]
 pub struct MissedBody {
@@ -162,7 +162,7 @@ pub struct NewWebhook {
     /// Where events are sent: an `https` URL, up to 1000 characters.
     #[schema(min_length = 1, max_length = 1000, example = "https://shop.example/events")]
     pub url: String,
-    /// The types of the events that are sent; all unless sent.
+    /// The types of the events to deliver. By default, all types.
     #[serde(default)]
     #[schema(max_items = 100, example = json!(["order.paid", "order.canceled"]))]
     pub events: Vec<String>,

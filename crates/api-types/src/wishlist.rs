@@ -32,7 +32,7 @@ pub struct WishBody {
     /// The product's name.
     #[schema(example = "Lamp")]
     pub name: String,
-    /// Of a variant.
+    /// The variant's options, such as its size. Empty for other products.
     #[serde(default)]
     #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,

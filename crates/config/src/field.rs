@@ -18,7 +18,7 @@ use super::value::{
 pub(super) enum Field<'a> {
     /// A name or a path, exactly as it is written.
     Text(&'a mut String),
-    /// An address or a key, which blanks can be no part of.
+    /// An address or a key. Surrounding white space is trimmed.
     Trimmed(&'a mut String),
     Word(&'a mut String, &'static [&'static str]),
     Span(&'a mut Duration, Duration),
@@ -119,7 +119,7 @@ impl Field<'_> {
                 *place = code.parse().map_err(|error| format!("{text:?} is {error}"))?;
             }
             (Self::Parsed(place), Raw::Text(text) | Raw::Bare(text)) => {
-                // A single word is one of a list, in any letter case.
+                // A single word is a keyword, so accept it in any letter case.
                 let mut tidy = blank::trim(text).to_owned();
                 if tidy.bytes().all(|byte| byte.is_ascii_alphabetic()) {
                     tidy.make_ascii_lowercase();

@@ -22,13 +22,13 @@ const KEYS: [&str; 11] = [
     "identity_claim",
     "jwks_private",
 ];
-/// Each is looked at for a token of an issuer.
+/// The most issuers. The list is kept short because it is searched for each external token.
 const ISSUERS_MAX: usize = 16;
 /// Names longer than this are a mistake.
 const TEXT_BYTES_MAX: usize = 255;
 /// The issuer of this cluster's own tokens, and a word that stands for none.
 const OWN_ISSUERS: [&str; 2] = ["firstcome", "self"];
-/// Claims with a meaning of their own.
+/// The registered JWT claims that cannot be used to identify a user.
 const CLAIMS: [&str; 6] = ["iss", "aud", "exp", "nbf", "iat", "jti"];
 
 /// What is wrong with an entry, and where.

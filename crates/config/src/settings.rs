@@ -119,7 +119,7 @@ const WORKERS_MAX: u64 = 1024;
 const STOP_GRACE_MAX: Duration = Duration::from_secs(20);
 /// The same timer runs while a request head arrives, which may take this long.
 const IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(5);
-/// No connection lives longer.
+/// The longest idle timeout, which equals the maximum lifetime of a connection.
 const IDLE_TIMEOUT_MAX: Duration = Duration::from_hours(1);
 const MS: Duration = Duration::from_millis(1);
 const LEVELS: &[&str] = &["error", "warn", "info", "debug", "trace"];

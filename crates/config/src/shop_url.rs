@@ -17,7 +17,7 @@ pub struct ShopUrl {
     pub is_encrypted: bool,
     /// In lower case; an IPv6 address has its brackets.
     pub host: String,
-    /// That of the scheme, unless the URL has one.
+    /// The port in the URL, or else the scheme's default port.
     pub port: u16,
 }
 

@@ -34,7 +34,7 @@ pub fn parse_rate(text: &str) -> Result<Option<Rate>, String> {
     let rate = text.split_once('/').and_then(|(requests, per)| {
         let requests = blank::trim(requests).parse().ok().filter(|requests| *requests > 0)?;
         let per = parse_duration(per).ok().filter(|per| !per.is_zero())?;
-        // The time between two requests must not be nothing.
+        // Reject a rate so high that the interval between two requests rounds to zero.
         (per / requests > Duration::ZERO).then(|| Rate::new(requests, per))
     });
     rate.map(Some).ok_or_else(|| {

@@ -10,7 +10,7 @@ use crate::order::row::Order;
 use crate::view::{RowSource, View as _};
 use crate::waitlist::row::WaitlistEntry;
 
-/// What a text is written on.
+/// The order or waitlist entry that a text belongs to.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject {
     /// An order.

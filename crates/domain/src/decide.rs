@@ -125,7 +125,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     let mut draft = Draft::new(view, stamp);
     let is_tick = matches!(action, Action::Tick(_)) && *actor == Actor::Node;
     if let (Action::OutageEnd(fields), Actor::Node) = (action, *actor) {
-        // Before the sweep, which would expire the holds that get more time.
+        // Apply this before the sweep, which would otherwise expire the holds that it extends.
         extension::end_outage(&mut draft, *fields);
     }
     // Skip the sweep before closing the shop, or the units of an expired hold would go to the
@@ -201,7 +201,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
             if let Some(new) = newcomer {
                 user::keep(&mut draft, new);
             }
-            // An upload, an export and a stack of slips are several commands each, and get one audit entry.
+            // These commands are parts of one upload, export or print job, whose
+            // audit entry is recorded separately.
             if !matches!(
                 action,
                 Action::ImageChunkPut(_) | Action::OrdersExport(_) | Action::SlipPrint(_)
@@ -265,7 +266,7 @@ pub fn early_refusal(
     {
         return create::target(&mut draft_at(later), *target).err();
     }
-    // An order of a whole wishlist is never refused here: the list may have changed since the view.
+    // A wishlist order is never refused early, because the list may have changed since this view was taken.
     let (
         Action::OrderCreate(fields) | Action::OrderReserve(Reserve { command: fields, .. }),
         Some(customer),
@@ -305,7 +306,7 @@ pub fn early_refusal(
     let refusal = create::refusal(&mut draft, customer, fields)?;
     let stands = if let Refusal::SoldOut { pool, .. } = &refusal {
         let nothing_is_due = view.next_due().is_none_or(|at| later < at);
-        // The waitlist is served first, and may leave some units.
+        // The waitlist gets the available units first, but may leave some for this order.
         let has_units = |pool: Arc<Pool>| pool.waiting > 0 && pool.balances.available > 0;
         let is_shared_out = draft.get::<Pool>(*pool).is_some_and(has_units);
         nothing_is_due || !(is_shared_out || unpaid::may_be_refilled(view, *pool, later))

@@ -322,7 +322,7 @@ impl<'a> Draft<'a> {
             events: self.events,
             node_events: self.node_events,
         };
-        // The journal row follows them.
+        // Reserve one extra slot for the journal row, which is appended last.
         let mut changes = Vec::with_capacity(self.written.saturating_add(1));
         self.slots.append_to(&mut changes);
         (journal, changes)

@@ -40,7 +40,7 @@ pub struct Invalid {
     /// The greatest value, or the most characters or items.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max: Option<i64>,
-    /// A stable word that says more than the code.
+    /// A stable identifier of the cause, more specific than `code`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
     /// The first forbidden character in the text.

@@ -99,7 +99,7 @@ pub enum Rule {
 /// One invariant that does not hold.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Violation {
-    /// Which one.
+    /// The invariant that is violated.
     pub rule: Rule,
     /// For which row, and by how much.
     pub detail: String,
@@ -172,7 +172,7 @@ struct PoolSums {
 struct OrderUnits {
     held: i128,
     sold: i128,
-    /// Units that ever entered held.
+    /// The total of all units that ever moved into the held state.
     ever_held: i128,
 }
 

@@ -94,7 +94,7 @@ pub enum Done {
         /// How much.
         more: ExtensionLength,
     },
-    /// Done, with only this target to record in the audit log.
+    /// The command succeeded and has no result. Holds the target to record in the audit log.
     Noted(String),
     /// A webhook, which the command may have removed.
     Webhook(Arc<Webhook>, Arc<WebhookProgress>),
@@ -418,7 +418,7 @@ pub enum Refusal {
     Archived,
     /// Staff must review the payment before the order is shipped.
     PaymentUnderReview {
-        /// Why.
+        /// The reason for the review.
         review: Review,
     },
     /// The order has the maximum number of refunds.
@@ -500,7 +500,7 @@ pub enum Refusal {
     NothingToWithdraw,
     /// Staff must decide about a withdrawal first.
     WithdrawalOpen,
-    /// All mails of the message have left.
+    /// All mails of the message have already been sent.
     MessageSent,
     /// Only the seller's other shop can do that with the order.
     HandledElsewhere {

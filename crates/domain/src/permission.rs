@@ -13,7 +13,7 @@ use crate::outcome::Refusal;
 pub enum Needs {
     /// Anyone, with an account or without.
     Anyone,
-    /// Any user, for own rows.
+    /// Any user, for their own rows only.
     AnyUser,
     /// Any user for their own rows, and staff with this permission for anyone's rows.
     OwnerOr(Permission),

@@ -23,7 +23,7 @@ macro_rules! named {
         pub enum $name { $($(#[$doc])* $variant,)* }
 
         impl $name {
-            /// Every one, with its name.
+            /// Every variant, with its name.
             pub const ALL: &'static [(&'static str, Self)] = &[$(($text, Self::$variant),)*];
 
             /// Parses a variant's name. The error lists the valid names.
@@ -55,15 +55,15 @@ named! {
         CancelAndExpireBothRelease = "cancel_and_expire_both_release",
         /// Money for an expired order makes it a paid one.
         LateCaptureRevivesOrder = "late_capture_revives_order",
-        /// The customer's limit is looked at before their receipt.
+        /// The customer's limit is checked before the receipt of a retry is looked up.
         LimitBeforeReceipt = "limit_before_receipt",
         /// No outcome is remembered.
         NoReceipt = "no_receipt",
-        /// A key answers for any request.
+        /// An idempotency key returns its stored outcome even for a different request.
         ReceiptIgnoresBody = "receipt_ignores_body",
         /// The way from a key to its receipt does not travel with a snapshot.
         ReceiptNotInSnapshot = "receipt_not_in_snapshot",
-        /// Money for an order that has ended stays.
+        /// Money that arrives for an ended order is not refunded.
         RefundForgotten = "refund_forgotten",
         /// The leader's stamp counts as it is, even behind the last one.
         StampGoesBack = "stamp_goes_back",
@@ -79,9 +79,9 @@ named! {
         AckBeforeFsync = "ack_before_fsync",
         /// A vote is acknowledged before it is synced.
         VoteNotSynced = "vote_not_synced",
-        /// The tail of an old leader stays.
+        /// Conflicting log entries from an old leader are not truncated.
         TruncateSkipped = "truncate_skipped",
-        /// A checkpoint writes its rows, and then how far they are.
+        /// A checkpoint writes its rows and its applied index in separate transactions.
         AppliedIndexInSecondTransaction = "applied_index_in_second_transaction",
         /// A checkpoint does not wait for the log.
         CheckpointAheadOfLog = "checkpoint_ahead_of_log",
@@ -90,7 +90,7 @@ named! {
         RenameWithoutDirSync = "rename_without_dir_sync",
         /// The log forgets entries that no checkpoint has.
         PurgeTooFar = "purge_too_far",
-        /// A snapshot says it is further than its rows are.
+        /// A snapshot's metadata claims a later log index than its rows reflect.
         SnapshotMetaAhead = "snapshot_meta_ahead",
         /// A failed commit counts as one that worked.
         IoErrorIgnored = "io_error_ignored",
@@ -98,15 +98,15 @@ named! {
         StaleFollowerRead = "stale_follower_read",
         /// A leader reads what it has for as long as it believes to lead.
         LeaseReadAfterPause = "lease_read_after_pause",
-        /// An early refusal may be of any age.
+        /// An early refusal may be based on arbitrarily stale state.
         EarlyRefusalTooOld = "early_refusal_too_old",
-        /// "Perhaps it ran" is told as "it did not".
+        /// A command whose outcome is unknown is reported as not executed.
         MaybeReportedAsNo = "maybe_reported_as_no",
         /// A command without a key is proposed again after its answer was lost.
         BlindRetryWithoutKey = "blind_retry_without_key",
-        /// The key is lost on the way to the leader.
+        /// The idempotency key is dropped when a command is forwarded to the leader.
         ForwardDropsKey = "forward_drops_key",
-        /// A node that lost its disk comes back as who it was.
+        /// A node that lost its disk rejoins under its old id.
         WipedNodeKeepsId = "wiped_node_keeps_id",
         /// A peer that cannot be reached counts as one that has the entries.
         CommitWithoutQuorum = "commit_without_quorum",
@@ -126,11 +126,11 @@ named! {
         SealWithoutOwner = "seal_without_owner",
         /// A capture that is reported a second time counts as another one.
         SettleTwice = "settle_twice",
-        /// Money is asked for although the order has ended.
+        /// The buyer is charged although the order has ended.
         FenceIgnored = "fence_ignored",
         /// A provider gets another key each time it is asked the same.
         NewKeyOnRetry = "new_key_on_retry",
-        /// A provider is asked although the log did not allow it.
+        /// A provider is called before the log has recorded that the call begins.
         DeposedLeaderActs = "deposed_leader_acts",
         /// The last in line is served first.
         WaiterOvertaken = "waiter_overtaken",
@@ -204,7 +204,7 @@ named! {
         FencedFilesRead = "fenced_files_read",
         /// A copy for a rehearsal stores its objects under the real shop's id.
         CopyUsesRealId = "copy_uses_real_id",
-        /// A shop may move to a bucket that closes it.
+        /// A shop may switch to a bucket whose contents conflict with its data, which then closes the shop.
         ClosingBucketAccepted = "closing_bucket_accepted",
         /// A list of the bucket ends at its first empty page.
         EmptyPageEndsList = "empty_page_ends_list",
@@ -216,7 +216,7 @@ named! {
         ClaimNotRetracted = "claim_not_retracted",
         /// A shop that has reopened without its bucket never compares itself with it.
         ComparisonForgotten = "comparison_forgotten",
-        /// An order ends while our own backlog keeps its link open.
+        /// An order ends and frees its units while our own backlog delays closing its payment link.
         BacklogFreesUnits = "backlog_frees_units",
     }
 }
@@ -226,13 +226,13 @@ named! {
     Point {
         /// The log thread has taken a batch and not written it.
         LogAppendBefore = "log_append_before",
-        /// The batch is durable; nobody knows.
+        /// The batch is durable, but has not been acknowledged yet.
         LogAppendAfter = "log_append_after",
-        /// Right before those who wait for the batch are told.
+        /// Just before the flush callbacks of the batch run.
         FlushCallback = "flush_callback",
         /// Committed entries are about to be applied.
         ApplyCommitBefore = "apply_commit_before",
-        /// They are applied; nobody was answered.
+        /// The committed entries are applied, but no response has been sent yet.
         ApplyCommitAfter = "apply_commit_after",
         /// The rows of a checkpoint are frozen, the log is durable, nothing is written.
         CheckpointBefore = "checkpoint_before",
@@ -240,11 +240,11 @@ named! {
         CheckpointAfter = "checkpoint_after",
         /// A received snapshot is whole, under its temporary name.
         SnapshotRenameBefore = "snapshot_rename_before",
-        /// It has its name, not yet durable.
+        /// The snapshot is renamed, but the rename is not durable yet.
         SnapshotRenameAfter = "snapshot_rename_after",
         /// A new membership is about to be applied.
         MembershipSaveBefore = "membership_save_before",
-        /// It is applied.
+        /// The new membership has just been applied.
         MembershipSaveAfter = "membership_save_after",
         /// The log allows a call to a payment provider; nobody has made it.
         PaymentCallBefore = "payment_call_before",

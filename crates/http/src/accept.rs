@@ -68,7 +68,7 @@ impl Accept {
     /// `response` to match.
     pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         let is_long = body.plain().len() >= COMPRESSED_FROM;
-        // A cache takes the headers of a 304 over, so that needs this one too.
+        // Set `Vary` on a 304 too, because caches update their stored headers from it.
         if is_long {
             crate::vary::vary_by(response.headers_mut(), "accept-encoding");
         }

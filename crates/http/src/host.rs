@@ -103,13 +103,13 @@ pub struct Click<'a> {
 
 /// All that a click needs of the buyer's addresses. None of it is encrypted.
 pub enum DefaultAddress {
-    /// They have none.
+    /// The buyer has no default address.
     Missing,
-    /// Its id and its country.
+    /// The id and the country of the default address.
     Saved(AddressId, CountryCode),
 }
 
-/// What every page needs of the rows.
+/// The replicated state that every page needs.
 pub struct ShopState {
     /// The profile.
     pub shop: Arc<Shop>,

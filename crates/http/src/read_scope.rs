@@ -18,9 +18,9 @@ tokio::task_local! {
 /// What the linearizable reads of a page have to see.
 #[derive(Clone, Copy)]
 pub struct ReadScope {
-    /// Everything that was decided before this instant.
+    /// Reads must see everything that was decided before this instant.
     pub since: Instant,
-    /// The page's own writes, of which this is the latest.
+    /// Reads must see the page's own writes, up to this revision.
     pub written: Revision,
 }
 

@@ -28,7 +28,7 @@ pub enum Priority {
 pub struct Turn {
     /// The priority of the form's API calls.
     pub priority: Priority,
-    /// Lets the next purchase in when it is dropped.
+    /// The admission permit. Dropping it admits the next purchase.
     pub permit: Box<dyn Send + Sync>,
 }
 
@@ -45,10 +45,10 @@ pub struct PeerAddress {
 /// addresses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BareProxy {
-    /// It did not.
+    /// The request did not come through such a proxy.
     No,
     /// Such a proxy exists, and this request looks like one of its requests.
     Maybe,
-    /// It did.
+    /// The request came through such a proxy.
     Yes,
 }

@@ -49,7 +49,7 @@ fn words_of_iban(words: &[&str]) -> Option<usize> {
         .count();
     let counts = (1..=words.len().min(*LENGTHS.end()))
         .filter(|count| LENGTHS.contains(&words[..*count].concat().len()));
-    // A few countries end with letters, so one more word may belong to it.
+    // Some countries' IBANs end in letters, so the next word may still be part of the IBAN.
     let mut checked = counts
         .clone()
         .filter(|count| *count <= run || (*count == run + 1 && words[run].len() <= 4));

@@ -75,7 +75,7 @@ pub fn count_in(text: &str, mark: Option<char>) -> Result<u64, CountError> {
             let (grouped, decimal) = numeral.readings();
             return Err(CountError::Ambiguous { grouped, decimal });
         }
-        // `100,0` is a hundred, but `1,0000` is not one.
+        // Accept `100,0` as 100, but reject `1,0000` as a mistyped thousands separator.
         None if mark != Some(',')
             && numeral.may_be_mistyped_thousands()
             && text.contains(",000") =>

@@ -167,7 +167,7 @@ impl Numeral {
         }
         if !rest.is_empty() {
             let ones = part(rest, 0, below)?;
-            // People say `1만 5` for 15000.
+            // Reject a small remainder as ambiguous: colloquially, `1만 5` means 15000 and not 10005.
             if ones < 100 {
                 return Err(NumberError::Invalid);
             }

@@ -129,7 +129,8 @@ fn is_date(text: &str) -> bool {
         )
     };
     match *runs.collect::<Vec<_>>() {
-        // Of all numbers with eight digits, fewer than one in 10,000 is a day of these years.
+        // Fewer than one in 10,000 eight-digit numbers is a valid date in 2020 to 2039, so false
+        // matches are rare.
         [8] => is_digits(text) && ("2020".."2040").contains(&text) && is_day(text),
         [4, 1..=2, 1..=2, ..] | [1..=2, 1..=2, 2 | 4, ..] | [1..=2, 4, ..] => is_day(text),
         // `5-Jan` and `1/5` have no year.

@@ -17,7 +17,7 @@ impl Form {
         Some(Self { action: attribute(tag, "action")?, fields: inputs.filter_map(field).collect() })
     }
 
-    /// The same with more fields filled in.
+    /// Returns the form with these additional fields filled in.
     pub(crate) fn with(mut self, typed: &[(&str, &str)]) -> Self {
         self.fields.extend(typed.iter().map(|(name, value)| ((*name).into(), (*value).into())));
         self
@@ -35,7 +35,7 @@ pub(crate) fn attribute(html: &str, name: &str) -> Option<String> {
     Some(entities.into_iter().fold(value.to_owned(), |text, (from, to)| text.replace(from, to)))
 }
 
-/// The addresses in a page that begin like this.
+/// Returns the links in a page that begin with `start`.
 pub(crate) fn links<'p>(page: &'p str, start: &'p str) -> impl Iterator<Item = &'p str> {
     page.split('"').filter(move |word| word.starts_with(start))
 }

@@ -57,7 +57,7 @@ pub struct ResizedFile {
     pub file: Vec<u8>,
 }
 
-/// Why a picture gets no sizes.
+/// Why no resized versions of a picture can be made.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Decoding it would take too much memory.
@@ -65,7 +65,7 @@ pub enum Error {
         "a picture may have at most {SIDE_MAX} pixels on a side, and take at most {DECODING_MIB_MAX} MiB to decode"
     )]
     TooLarge,
-    /// A size would show only the first frame.
+    /// The picture is animated, and a resized version would show only the first frame.
     #[error("it is animated")]
     Animated,
     /// A size would have other colours than browsers show for the picture.

@@ -40,7 +40,7 @@ pub(crate) fn open(file: &[u8], format: ImageFormat) -> Result<impl ImageDecoder
         ImageFormat::Jpeg => pixels * jpeg_coefficient_bits(file).unwrap_or(0) / 8,
         // The decoder has planes of its own, and an alpha plane is a lossless picture inside the file.
         ImageFormat::WebP => pixels * if colour.has_alpha() { 7 } else { 4 },
-        // Other pixels with alpha are copied to this type before they are scaled.
+        // Other colour types with alpha are copied to RGBA8 before they are scaled.
         _ if colour.has_alpha() && colour != ColorType::Rgba8 => pixels * 4,
         _ => 0,
     };

@@ -22,7 +22,7 @@ pub struct External {
     pub id: UserId,
     /// When the token was made, in seconds since 1970.
     pub issued_at: u64,
-    /// The person behind the account, if the token says.
+    /// The identity of the person behind the account, if the token has that claim.
     pub claim: Option<IdentityClaim>,
 }
 

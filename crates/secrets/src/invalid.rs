@@ -6,7 +6,7 @@
 pub struct Invalid {
     /// A stable word: `required`, `too_long`, ...
     pub code: &'static str,
-    /// What the text must be like, for people.
+    /// A human-readable description of what the text must look like.
     pub detail: &'static str,
     /// The minimum and maximum length, if the text violated one of them.
     pub limits: Option<(usize, usize)>,

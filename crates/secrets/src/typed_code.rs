@@ -1,6 +1,6 @@
 //! Codes that people copy by hand: Crockford's base 32, in groups of four.
 
-/// It has no `i`, `l`, `o` or `u`.
+/// Crockford's base 32 alphabet, which omits `i`, `l`, `o` and `u`.
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 const GROUP_CHARS: usize = 4;
 

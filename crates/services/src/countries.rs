@@ -42,7 +42,8 @@ impl LeaderJob for FillCountries {
 
 fn next_batch(rows: &ReadView, keys: &Keys) -> CountriesFill {
     let country = |owner: UserId, sealed: &Sealed| {
-        // A key that does not open may be missing on this node alone, so its rows wait.
+        // Skip the row for now if its data key cannot be unwrapped:
+        // the key may be missing only on this node.
         let key = DataKey::of(keys, rows.get::<User>(owner).as_deref()).ok()?;
         let address = key.and_then(|key| key.open_address::<DeliveryAddress>(sealed));
         CountryCode::new(address.and_then(|it| it.country).as_deref().unwrap_or(UNKNOWN))

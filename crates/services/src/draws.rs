@@ -113,7 +113,7 @@ impl DrawWorker {
             Some((key, round)) => (Some(*round), self.beacon.signature(key, *round).await),
             None => (None, self.secret(draw.sale).await),
         };
-        // Once the bucket has the frozen list, a restored shop would draw the same winners.
+        // Wait until the bucket has the frozen list, so that a restored shop would draw the same winners.
         while !self.gate.pass(&self.node, self.node.applied().revision).await {
             sleep(PERIOD).await;
         }

@@ -114,7 +114,7 @@ impl LoadShedder {
     pub async fn queue_purchase(&self) {
         self.give_way();
         let is_needed = self.purchases_give_way.load(Ordering::Relaxed) > 0 && self.load() > 0;
-        // Nobody may overtake those who are still in the lane.
+        // Also queue while earlier purchases are still waiting, so that none of them is overtaken.
         if is_needed || self.purchases.is_full() {
             let began = Instant::now();
             self.purchases.pass().await;

@@ -28,7 +28,7 @@ pub(crate) struct ArchiveOrders {
 
 impl LeaderJob for ArchiveOrders {
     const NAME: &'static str = "order archive";
-    /// Leaves most of the time to purchases.
+    /// Pauses between steps, so that archiving leaves most of the time to purchases.
     const PAUSE: Duration = Duration::from_millis(200);
     const RETRY_PAUSE: Duration = Duration::from_secs(5);
 

@@ -49,7 +49,7 @@ pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &S
 
 /// Returns the name and the address at which another process serves this shop, if there is one.
 async fn search(node: &Node, keyring: &KeyLoader, site: &Site) -> Option<String> {
-    // A node that was never barred from leading, such as a new one, could find itself.
+    // Search only from a lone, cloned node. Any other, such as a new one, may lead and could find itself.
     if !node.is_alone().await || !node.is_in(Mode::Cloned) {
         return None;
     }

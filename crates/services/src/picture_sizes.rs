@@ -111,7 +111,8 @@ async fn resize(node: &Node, image: Arc<Image>) -> Option<()> {
     let Ok(made) = timeout(DECODE_TIME, &mut result).await else {
         tracing::warn!(picture = %id, "a picture is served as it is: decoding it takes too long");
         let reported = report(node, id, ResizeStep::Finish(Vec::new())).await;
-        // A thread cannot be stopped, and a second one beside it would double the memory.
+        // Wait for the decoding thread:
+        // it cannot be cancelled, and starting a second one would double the memory.
         drop(result.await);
         return reported;
     };

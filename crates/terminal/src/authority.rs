@@ -26,7 +26,7 @@ const BACKDATED: Duration = Duration::DAY;
 /// Whom a certificate is for.
 #[derive(Clone, Copy)]
 pub enum Holder<'a> {
-    /// With `hosts`, it also serves REST under those names.
+    /// One node. If `hosts` is not empty, the certificate also covers its REST API under those names.
     Node {
         id: u64,
         hosts: &'a [String],

@@ -29,7 +29,7 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
         let advice_on_owner = advice_on_owner(file, &error);
         let file = file.display();
         let cause = error.source().map_or_default(|cause| format!(": {cause}"));
-        // A new key is no remedy for a file that only has to be saved again, or made private.
+        // Do not suggest a new key if the file only has to be saved again or made private.
         let is_repairable = match &error {
             KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
             other => matches!(other, KeyError::Copied { .. } | KeyError::ReadableByOthers { .. }),
@@ -152,7 +152,7 @@ pub fn add_version(file: &Path) -> anyhow::Result<u32> {
     let cannot_read = || format!("cannot read {}", file.display());
     let bytes = File::open(file).and_then(|opened| secret::read(opened, secret::BYTES_MAX));
     let bytes = bytes.with_context(cannot_read)?;
-    // In the encoding of the file: UTF-8 after UTF-16 would make all of it unreadable.
+    // Append in the file's own encoding: adding UTF-8 to a UTF-16 file would make it unreadable.
     let (text, encoding) =
         text::detect(&bytes).map_err(io::Error::other).with_context(cannot_read)?;
     let lines = if text.ends_with('\n') { lines } else { format!("\n{lines}") };

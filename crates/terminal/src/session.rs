@@ -21,7 +21,7 @@ use crate::exit::{Exit, ExitError};
 
 /// Environment variable with the path of the file.
 const FILE_VARIABLE: &str = "FIRSTCOME_SESSION_FILE";
-/// Where it is otherwise, below the directory for state.
+/// The default path of the session file, relative to the user's state directory.
 const FILE: &str = "firstcome/session.json";
 
 /// How much the file may grow in one change: far more than a session takes.
@@ -33,7 +33,7 @@ pub struct Session {
     /// The address that logged in, as it was typed.
     pub email: String,
     pub user_id: String,
-    /// Of the session.
+    /// The session's id.
     pub id: String,
     pub access_token: String,
     pub refresh_token: String,

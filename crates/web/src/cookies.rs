@@ -14,7 +14,7 @@ use http::{HeaderMap, HeaderValue, header};
 /// does.
 const REFRESH: &str = "fc_rt";
 const ACCESS: &str = "fc_at";
-/// Stays when the customer logs out.
+/// The cookie with the device token, which is kept when the customer logs out.
 const DEVICE: &str = "fc_dt";
 /// An [`intent`](crate::intent).
 const INTENT: &str = "fc_in";

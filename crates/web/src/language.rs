@@ -39,7 +39,8 @@ fn here(v: &Visit) -> String {
         return path.to_owned();
     }
     if url::is_shared(path) {
-        // A shared page may repeat only what is in its cache key. With a code, it is not shared.
+        // A shared page's links may carry only the parameters in its cache key.
+        // A page with an access code is not shared.
         let query = v.query_string(&["q", "cursor", "variant"]).replacen('&', "?", 1);
         return url::with_code(format!("{path}{query}"), v.access_code().as_deref());
     }

@@ -90,7 +90,7 @@ fn shop_navigation(v: &Visit, shown: &HtmlPage) -> Markup {
         ("/orders", text!(v, "common-my-orders")),
         ("/account", text!(v, "common-account")),
     ];
-    // Other visitors may get the same page, or the same refusal.
+    // Omit this visitor's cart count from pages and refusals that may be served to other visitors too.
     let count = if shown.is_public || v.path() == "/orders" && !shown.status.is_success() {
         0
     } else {

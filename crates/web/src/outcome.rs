@@ -153,7 +153,7 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
                 }
             }
         } @else if signed.len() == lines.len() && closed == 0 { p { strong { (text!(v, "intervention-none")) } } }
-        // Nobody knows whether the seller or the buyer closed these.
+        // For orders closed in the other shop, it is unknown whether the seller or the buyer closed them.
         @if closed > 0 { p #closed-elsewhere .waiting { (counted(v, "intervention-closed-elsewhere", closed)) } }
     }
 }

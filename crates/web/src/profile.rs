@@ -31,7 +31,7 @@ pub(crate) struct Profile {
     pub(crate) level: Level,
     /// The time to pay, unless a sale has its own.
     pub(crate) pay_within_seconds: i64,
-    /// The time to order after a click has reserved something.
+    /// How long a buyer has to complete the order after reserving its units.
     pub(crate) short_hold_seconds: i64,
     /// Whether the shop is closed, because its data was restored or is out of date.
     pub(crate) is_closed: bool,

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_http::Host;
 use zeroize::Zeroizing;
 
-/// The hidden field.
+/// The name of the hidden field that holds the sealed form.
 pub(super) const FIELD: &str = "pending";
 const LIFE_SECONDS: i64 = 10 * 60;
 

@@ -134,7 +134,7 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     v.priority = Some(turn.priority);
     let page = in_time(v).await;
     drop(turn);
-    // After the click, which must not wait for it.
+    // Look up unfinished orders only after the purchase, so that the lookup does not delay it.
     store::unfinished::recall(v).await;
     page
 }

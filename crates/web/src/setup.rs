@@ -24,7 +24,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         Err(error) => dead_link(v, &error).unwrap_or_else(|| error.page(v)),
     };
     Ok(match page {
-        // A page with a policy of its own sends only its origin as `Referer`.
+        // Set the policy explicitly, because such a page sends only its origin as `Referer`, not
+        // its full URL.
         Page::Html(page) => Page::Html(HtmlPage { policy: Some(HTML_POLICY), ..page }),
         other => other,
     })
@@ -41,7 +42,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let Err(error) = v.send_public(op::set_up(&body)).await else {
         return auth::log_in(v).await;
     };
-    // If the form was submitted twice, it has created the admin itself, so try to log in.
+    // If the form was submitted twice, the first submission has created the admin, so try to log in.
     if matches!(&error, PageError::Refused(problem) if problem.code == Code::AdminExists)
         && let Ok(page @ Page::Redirect(_)) = auth::log_in(v).await
     {

@@ -79,7 +79,8 @@ pub(crate) async fn run(
         // The wait is bounded, and the batch then goes ahead without a turn.
         let mut turn =
             tokio::time::timeout(WAIT_MAX, Arc::clone(&turns).acquire_owned()).await.ok();
-        // A single node has little cost per batch, and would only leave a core idle.
+        // Wait for more proposals only with peers.
+        // A single node's batches are cheap, so waiting would just idle a core.
         let has_peers =
             || raft.metrics().borrow_watched().membership_config.nodes().nth(1).is_some();
         batch.push(first);
@@ -97,7 +98,7 @@ pub(crate) async fn run(
         // Also take whatever else is already queued.
         batch.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(QUEUE_MAX - batch.len()));
         for (proposal, answer) in batch.drain(..) {
-            // The first proposal of a batch holds the turn until it is decided or dropped.
+            // The batch's first proposal holds the semaphore permit until it is decided or dropped.
             let turn = turn.take();
             let responder = Callback::new(move |result| {
                 drop(turn);

@@ -16,9 +16,9 @@ const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
 /// Why a learner is about to become a voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AwaitedVote {
-    /// It is new, and has joined by itself.
+    /// The learner is a new node that has joined by itself.
     First,
-    /// It was a voter before its repair.
+    /// The learner was a voter before its repair.
     Regained,
 }
 

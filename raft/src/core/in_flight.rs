@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 /// because all keyed commands wait for this lock.
 const EVICT_MAX: usize = 8;
 
-/// The copies of keyed commands that are under way.
+/// Tracks the in-flight attempts of each command that has an idempotency key.
 #[derive(Default)]
 pub(crate) struct InFlightKeys {
     scopes: Mutex<Scopes>,
@@ -36,7 +36,7 @@ pub(crate) struct InFlightGuard<'f> {
     completion: Completion,
 }
 
-/// How a copy ends, and how long it counts after that.
+/// How an attempt ended, and how long it still counts as in flight afterwards.
 #[derive(Clone, Copy)]
 enum Completion {
     NotProposed,

@@ -29,7 +29,8 @@ impl Core {
         match mode {
             Mode::Stopping => self.admission.is_draining(),
             Mode::Drained => self.health.is_drained(),
-            // A write may find the loss up to a second before the node is quarantined.
+            // Also ask the loss detector:
+            // a write may detect lost files up to a second before the quarantine begins.
             Mode::Quarantined => {
                 self.leadership.is_quarantined() || self.log.loss_detector().has_found_loss()
             }

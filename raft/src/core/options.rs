@@ -128,11 +128,11 @@ pub struct Options {
     pub election_max: Duration,
     /// TCP connect to a peer.
     pub connect_timeout: Duration,
-    /// One peer request.
+    /// Timeout of one request to a peer.
     pub rpc_timeout: Duration,
-    /// One forwarded command.
+    /// Timeout of one forwarded command.
     pub forward_timeout: Duration,
-    /// A snapshot without progress.
+    /// How long a snapshot transfer may go without progress.
     pub chunk_timeout: Duration,
     /// Commands in flight on this node; beyond it: overloaded.
     pub admission_queue: usize,

@@ -20,7 +20,7 @@ pub(crate) struct OrderArchive {
 pub(crate) struct Inventory {
     /// Files up to this number have been checked since the node started.
     pub(crate) checked: u64,
-    /// Absent or damaged.
+    /// The files that are absent or damaged.
     pub(crate) missing: BTreeSet<FileId>,
 }
 

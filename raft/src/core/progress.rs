@@ -81,7 +81,7 @@ impl Core {
     pub(super) fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {
-            // Its fault may stay hidden while it is a follower, until the next large message.
+            // A former leader's fault may not show while it is a follower, until the next large message.
             Some("it has just given up leadership")
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")
@@ -121,7 +121,7 @@ impl Core {
     }
 }
 
-/// How far the log of this node is.
+/// The last and the committed index of this node's log.
 pub(crate) struct Indexes {
     pub(crate) last: u64,
     pub(crate) committed: u64,

@@ -62,7 +62,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         };
         core.health.set_condition(CLOCK_UNDECIDED, undecided);
         if let Some(fit) = verdict {
-            // Only with a verdict: without one the median means nothing.
+            // Record the skew only if there is a verdict, because the median is meaningless otherwise.
             let mut sorted = offsets.clone();
             sorted.push(0);
             sorted.sort_unstable();

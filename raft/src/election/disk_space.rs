@@ -43,7 +43,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             Ok(Ok(None)) | Err(_) => return,
         }
         if core.disk_space.is_low() && core.leadership.is_leader() {
-            // Refused if no other voter has more room.
+            // The transfer is refused if no other voter has more free disk space.
             drop(admin::transfer_leadership(&core, None).await);
         }
         core.next_period(PERIOD).await;

@@ -46,9 +46,9 @@ async fn check(core: &Core) -> Option<()> {
     }
     tracing::info!(leader, "the leader's port is closed: not waiting for its lease");
     core.leadership.end_lease();
-    // A transfer to another node ends the lease of this vote, and does nothing else.
+    // A leadership transfer to a nonexistent node only ends the current leader's lease.
     drop(core.raft.handle_transfer_leader(TransferLeaderRequest::new(vote, NOBODY, None)).await);
-    // The others need a moment to find out too. Taking turns avoids a split vote.
+    // Give the other voters time to notice too, and stagger the elections to avoid a split vote.
     tokio::time::sleep(heartbeat / 2 + heartbeat * u32::try_from(turn).ok()?).await;
     if current_vote() == vote && core.may_lead() {
         drop(core.raft.trigger().elect(true).await);

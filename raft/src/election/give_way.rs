@@ -23,7 +23,7 @@ use crate::network::protocol::{Request, TransferRequest};
 /// the longest, so it would win again.
 const HOLD_OFF: Duration = Duration::from_secs(10);
 
-/// How often it checks meanwhile whether the others need it.
+/// How often a former leader checks during `HOLD_OFF` whether the others can elect a leader without it.
 const HOLD_OFF_PERIOD: Duration = Duration::from_millis(50);
 
 /// Consecutive checks that must find a fault of the leader's links: longer than it takes to learn that
@@ -77,7 +77,7 @@ async fn step_down(core: &Core, fault: Fault, successor: u64) {
 
     let end = Instant::now() + HOLD_OFF;
     while Instant::now() < end {
-        // Standing again cannot unseat a successor that works, because its followers refuse to vote.
+        // Running for election again cannot unseat a healthy successor, whose followers refuse to vote.
         if is_needed(core) && !armed(Bug::GivesWayToNobody) {
             tracing::warn!(
                 "the others cannot lead without this node, so it stands for election again"
@@ -101,7 +101,7 @@ fn situation(core: &Core) -> Situation {
     let seen = core.membership();
     let mut vitals = BTreeMap::from([(core.id(), core.vitals())]);
     for id in seen.voter_ids().filter(|id| core.links.is_heard(*id)) {
-        // A release that sends no vitals is presumed to be fit, and to hear every voter.
+        // A member whose release sends no vitals is presumed to be able to lead, and to hear every voter.
         let mut told = core.links.vitals(id).unwrap_or_else(|| {
             let heard = Link { is_heard: true, ..Link::default() };
             let links = seen.voter_ids().map(|to| (to, heard)).collect();

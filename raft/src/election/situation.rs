@@ -13,9 +13,9 @@ use crate::interface::vitals::Vitals;
 /// Why a leader steps down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Fault {
-    /// It lacks sound links to a majority.
+    /// The leader lacks working links to a majority.
     CutOff,
-    /// Its entries do not arrive.
+    /// The leader's entries do not reach its followers.
     NotReplicating,
     /// It does not apply what is committed, although others do.
     NotApplying,

@@ -38,7 +38,7 @@ const TIME_BYTES: usize = 8;
 #[derive(Clone)]
 pub(crate) struct Entry {
     pub(crate) log_id: LogId,
-    /// A command is a slice of `bytes`.
+    /// For a command, the payload is a slice of `bytes` and not a copy.
     pub(crate) payload: Payload,
     bytes: Bytes,
 }

@@ -146,12 +146,12 @@ async fn is_removed_by_operator(
 async fn remove(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Refusal> {
     let before = confirm(core, request).await?;
     let Some(id) = before.node_id else { return Ok(before) };
-    // A request that was delayed must not remove the member that the caller has become since.
+    // A delayed request must not remove the caller if it has since rejoined under a new id.
     if request.node_id != Some(id) {
         return Err(Refusal::Rejoined(id));
     }
     let removal = MembershipChange::Remove(id);
-    // The caller asks again and again, so a refusal must come before the entry in the audit log.
+    // Check the removal before writing the audit entry, or every retry of a refused request would add one.
     let status = report::settled(core).await.map_err(|_| Refusal::NoMajority)?;
     status.plan(removal).map_err(Refusal::NotRemoved)?;
     admin::audit(core, AutomaticChange::RemoveDamaged(id))

@@ -44,7 +44,7 @@ pub(crate) struct Call<'a> {
 pub(crate) enum Unconfirmed {
     #[error("an operator has removed this node")]
     Removed,
-    /// The reason names the peer.
+    /// The step should be retried later. The text gives the reason and names the peer.
     #[error("{0}")]
     Later(String),
 }

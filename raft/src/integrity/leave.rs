@@ -26,7 +26,8 @@ const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
 pub(crate) async fn after_failure(core: &Core) -> bool {
     let is_due = record_failure(core).await;
-    // The damage may have taken the record of its role too, if an earlier repair was still under way.
+    // If an earlier repair was under way, the damage may have destroyed the record that this node
+    // should be a voter.
     if is_due
         && core.is_in(Mode::Repairing)
         && let Err(error) = promotion::intend(&core.options, AwaitedVote::Regained)
@@ -53,7 +54,7 @@ async fn record_failure(core: &Core) -> bool {
     if kind != DamageKind::Corrupt {
         // These kinds may leave no other trace, so they are recorded before anything else is done.
         save(&core.options, &record);
-        // Earlier releases know only this mark.
+        // Also mark the identity as diverged, because earlier releases do not know the damage record.
         core.forbid_restart(IdentityState::Diverged);
     }
     core.quarantine().await;

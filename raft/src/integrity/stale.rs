@@ -38,7 +38,7 @@ struct SavedState {
     revision: u64,
     /// The log time at that revision, or a later time, in ms since 1970.
     time_ms: i64,
-    /// What it is and where, for the alarm.
+    /// A description of the backup or file and its location, for the alarm.
     name: Arc<str>,
 }
 

@@ -33,7 +33,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut call = Call { options: &core.options, roster: &roster, damage: None, committed: None };
     loop {
         tokio::time::sleep(PEER_PAUSE).await;
-        // A cluster that was restored meanwhile may have less than this node.
+        // Check that it is still the same cluster:
+        // one that was restored meanwhile may have less data than this node.
         let is_spared = match call.confirmed(RepairStep::Confirm).await {
             Ok(confirmed) => confirmed.cluster == roster.cluster,
             Err(Unconfirmed::Removed) => true,

@@ -95,7 +95,7 @@ impl Mode {
                 &[TakeTraffic, CountAsHealthy, Serve]
             }
             Self::Cloned => &[TakeTraffic, CountAsHealthy, Serve, BackUp, DeleteBackups],
-            // Under load all nodes lag, and browsers would have nowhere to go.
+            // A lagging node still serves browsers, because under load all nodes lag and none would be left.
             Self::Lagging => &[TakeTraffic, CountAsHealthy],
             // These three take traffic, because admins must reach the shop to open it again.
             Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],

@@ -17,7 +17,7 @@ pub enum MembershipChange {
     Promote(u64),
     /// A voter becomes a learner.
     Demote(u64),
-    /// It leaves for good; its id is never used again.
+    /// The member leaves for good, and its id is never reused.
     Remove(u64),
     /// A learner in sync takes the place of a voter, in one joint change.
     Replace {
@@ -28,7 +28,7 @@ pub enum MembershipChange {
     },
     /// It fails its readiness check and does not lead, but still votes and serves.
     Drain(u64),
-    /// It is ready again.
+    /// The member is no longer drained, so it passes its readiness check again.
     Undrain(u64),
 }
 
@@ -48,7 +48,7 @@ impl MembershipChange {
 /// The voters of a cluster, counted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Quorum {
-    /// All of them.
+    /// The total number of voters.
     pub voters: usize,
     /// Those that answer, are ready, keep up and are not drained: a drained one is about to be stopped.
     pub available: usize,
@@ -193,7 +193,8 @@ impl ClusterStatus {
             let is_drained = match change {
                 Some(Drain(id)) if id == member.id => true,
                 Some(Undrain(id)) if id == member.id => false,
-                // A damaged member could not stand in for a drained one, so its repair need not wait.
+                // When removing a damaged member, count drained voters as available:
+                // it could not stand in for them anyway.
                 Some(Remove(id)) if self.member(id).is_ok_and(is_damaged) => false,
                 _ => member.is_drained(),
             };

@@ -38,7 +38,7 @@ pub enum FailureReason {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{reason:?} (executed: {executed:?})")]
 pub struct Failure {
-    /// Why.
+    /// The reason for the failure.
     pub reason: FailureReason,
     /// Whether it may have run.
     pub executed: Executed,
@@ -71,15 +71,15 @@ pub struct Reply {
 /// Why a node did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The data directory.
+    /// The data directory cannot be used.
     #[error(transparent)]
     Storage(#[from] firstcome_storage::Error),
-    /// The peer port (75).
+    /// The peer port cannot be bound (exit code 75).
     #[error("cannot listen on {address} for peers")]
     Listen {
         /// The address.
         address: String,
-        /// Why not.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },

@@ -23,7 +23,7 @@ pub enum MemberRole {
 pub struct Member {
     /// Raft id, never reused.
     pub id: u64,
-    /// Label.
+    /// The member's name.
     pub name: String,
     /// Where its REST API is reached.
     pub api: String,
@@ -78,7 +78,7 @@ pub struct DiskReport {
     pub repairs: Option<bool>,
 }
 
-/// More entries than a healthy member is behind at full load.
+/// The lag above which a member counts as behind. A healthy member lags less, even at full load.
 const LAG_MAX: u64 = 10_000;
 
 impl Member {
@@ -160,7 +160,7 @@ pub struct NodeReport {
 pub struct TlsReport {
     /// Its own, and the authorities that it trusts.
     pub certificates: Vec<CertificateInfo>,
-    /// Why it does not use what is in its files now.
+    /// Why the node could not load the certificates that are now in its files.
     pub errors: Vec<String>,
 }
 
@@ -237,11 +237,11 @@ pub trait CertificateStore: std::fmt::Debug + Send + Sync {
 /// The files of the order archive on a member, as far as it has checked them since it started.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct OrderArchiveStatus {
-    /// How many there should be.
+    /// The number of files that the node should have.
     pub listed: u64,
-    /// With the right checksum.
+    /// The number of files that have the right checksum.
     pub intact: u64,
-    /// Absent or damaged.
+    /// The number of files that are absent or damaged.
     pub missing: u64,
 }
 
@@ -261,7 +261,7 @@ pub struct ApplicationStatus {
 pub struct ClusterStatus {
     /// The cluster's UUID.
     pub cluster_uuid: String,
-    /// Label.
+    /// The cluster's name.
     pub cluster_name: String,
     /// This node.
     pub node_id: u64,

@@ -29,19 +29,19 @@ pub struct Vitals {
 /// One direction between two members, as the caller sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Link {
-    /// What gets through.
+    /// Which traffic gets through the link.
     pub state: LinkState,
-    /// The shortest of the latest pings.
+    /// The shortest round-trip time among the latest pings.
     pub round_trip: Option<Duration>,
     /// Whether the other end has been heard from for a while, in either direction. A blocked link to
     /// such a member is a fault of the network, not of the member.
     pub is_heard: bool,
 }
 
-/// What gets through a link.
+/// Which traffic gets through a link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum LinkState {
-    /// Everything, as far as known.
+    /// All traffic gets through, as far as is known.
     #[default]
     Up,
     /// Open connections work, but new ones fail.

@@ -236,7 +236,8 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
     let peer =
         Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
     let silent = |error| rejected(format!("no node answers at {}: {error}", peer.peer));
-    // A node that cannot be called keeps asking, and must not block other changes while calls time out.
+    // Probe before taking the lock:
+    // an unreachable node keeps retrying, and its timeouts must not block other changes.
     if initiator == Initiator::Node {
         bootstrap::contact(&core.options, &peer, &BootstrapRequest::Probe).await.map_err(silent)?;
     }
@@ -494,7 +495,7 @@ pub(crate) async fn transfer_leadership(
     let mut fit: Vec<u64> =
         asked.iter().filter(|(_, why)| why.is_none()).map(|(id, _)| *id).collect();
     if to.is_none() {
-        // One that is far behind cannot take over, and nothing is decided while it tries.
+        // Skip members that are far behind: they cannot take over, and writes stall while they try.
         let last = core.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
         fit.retain(|id| last.saturating_sub(matched(core, *id).unwrap_or(0)) <= SYNC_ENTRIES_MAX);
     }

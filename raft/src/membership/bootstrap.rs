@@ -412,7 +412,8 @@ async fn request_join(options: &Options) -> StartError {
         let peer = Peer { name: String::new(), api: String::new(), peer: address.clone() };
         let why = match contact(options, &peer, &request).await {
             Ok(BootstrapReply::Adopted) => break,
-            // Nobody would restart a node that repairs itself, and the cause may be a partition.
+            // Keep retrying during a repair:
+            // nobody would restart this node, and a partition may have caused the refusal.
             Ok(BootstrapReply::Refused(why)) if is_repairing => why,
             Ok(BootstrapReply::Refused(why)) => {
                 return StartError::Join(format!("{address}: {why}"));
@@ -469,12 +470,13 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
 /// stops even if the marker cannot be written.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
-    // A cluster that was restored or recovered was made on purpose.
+    // A restored or recovered cluster was created on purpose, so it does not count as formed twice.
     if hello.cluster_uuid == own.cluster_uuid || own.incarnation > 0 {
         return;
     }
     let is_unclaimed = || core.read(|rows| core.application.is_unclaimed(rows)) == Ok(true);
-    // The rows of a node that has just started or joined may lack the claim. The caller tries again.
+    // A node that has just started or joined may not know yet that the shop is claimed, so linearize.
+    // If that fails, the peer calls again.
     if !is_unclaimed() || read_index::linearize(core).await.is_err() || !is_unclaimed() {
         return;
     }

@@ -42,7 +42,7 @@ pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     let (mut found, ()) = tokio::join!(probe(), search_of_application);
     if found.is_none() && core.leadership.is_suspended() {
         core.leadership.set_suspended(false);
-        // The application may have found an original, even at this very moment.
+        // Suspend again if the application has found the original node, possibly at this very moment.
         if core.health.conditions().contains_key(CLONED) {
             core.leadership.set_suspended(true);
         }

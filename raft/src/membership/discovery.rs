@@ -58,7 +58,7 @@ enum Founders {
     Elsewhere(String),
     /// None has a log. If forming was interrupted, some already have this cluster id.
     Empty(Option<String>),
-    /// It cannot be told yet, for this reason.
+    /// The answers are not conclusive yet, for the given reason.
     Unknown(String),
 }
 
@@ -238,7 +238,7 @@ impl EmptyNode<'_> {
         for (id, Peer { name, peer, .. }, reply) in replies {
             match reply {
                 Ok(BootstrapReply::Taken { initialized: true, .. }) => return Founders::Shop,
-                // With another id, it has just joined a running shop.
+                // Match only the expected id. A founder with a different id has just joined a running shop.
                 Ok(BootstrapReply::Taken { cluster_uuid, node_id, .. })
                     if node_id == id && cluster.as_ref().is_none_or(|it| *it == cluster_uuid) =>
                 {

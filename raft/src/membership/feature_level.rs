@@ -18,7 +18,7 @@ use crate::monitor::report;
 use crate::read_index;
 use crate::write::propose;
 
-/// Pause between two tries. The first requests wait for it.
+/// The pause between two attempts. It is short, because the cluster's first requests wait for this task.
 const PERIOD: Duration = Duration::from_millis(10);
 
 /// Waits until a new cluster has its initial feature level, raising the level if this node leads,

@@ -23,7 +23,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut suspects = Vec::new();
     loop {
         let found = call_outsiders(&core).await;
-        // A founder that has just joined or left has a log too, but not for long.
+        // Report a founder only if it is found twice in a row:
+        // one that has just joined or left briefly has a log too.
         suspects.retain(|name| found.contains(name));
         core.health.set_condition(SECOND_SHOP, describe(&suspects));
         suspects = found;

@@ -102,7 +102,7 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
                 break;
             }
         }
-        // If nothing gets through at all, the pings say so.
+        // Record a failed probe only if a small ping works. The regular pings already report a blocked link.
         let control = core.pool.control(id, &address);
         if found == LinkState::Up || ping(core, id, &control, &[], brief).await {
             log(&address.name, core.links.record_probe(id, found));

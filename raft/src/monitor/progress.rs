@@ -25,7 +25,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         let topology = core.links.topology(core.id());
         let halves = seen.membership().get_joint_config();
         core.leadership.set_connected(topology.has_majority(core.id(), halves));
-        // A leader is also unready for a moment after its election, so its links must confirm it.
+        // A leader is briefly unready after its election too, so its links must also show that it
+        // lacks a majority.
         let lacks_majority = |leader: u64| {
             core.links.vitals(leader).is_some_and(|vitals| !vitals.is_ready)
                 && !topology.has_majority(leader, halves)

@@ -69,7 +69,7 @@ pub(super) struct AppendStream<'s, S> {
     rest: Option<AppendRequest>,
     /// The time and size of each append that is not answered yet.
     sent: VecDeque<(Instant, usize)>,
-    /// The last response.
+    /// When the last response arrived.
     heard: Instant,
     pipeline: &'s mut Pipeline,
 }

@@ -159,7 +159,8 @@ impl PeerNetwork {
         let address = &self.node.peer;
         let opened = self.dialer.open(self.target, name, address, Channel::Snapshot).await;
         let (mut reader, mut writer) = opened?;
-        // A follower may drop its uncommitted entries before the snapshot takes their place.
+        // Forget what the follower acknowledged:
+        // it may drop its uncommitted entries before it installs the snapshot.
         if let Some(memory) = self.dialer.memory.upgrade() {
             memory.set_acknowledged(self.target, None);
         }

@@ -12,7 +12,7 @@ use crate::network::frame::Frame;
 use crate::network::handshake::Handshake;
 use crate::network::{protocol, stream};
 
-/// What a frame's body may be; the connection says which.
+/// The message types that a frame's body can hold. The kind of connection determines which one it is.
 pub const KINDS: [&str; 12] = [
     "hello",
     "welcome",

@@ -28,7 +28,7 @@ pub struct JoinCall {
     pub key: [u8; 32],
     /// Where it calls from.
     pub from: IpAddr,
-    /// Its line.
+    /// The line of text that the joining host sent.
     pub text: String,
     /// Takes the reply.
     pub reply: oneshot::Sender<String>,

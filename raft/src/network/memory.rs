@@ -120,7 +120,7 @@ impl PeerMemory {
         known.term = known.term.max(position.term);
         known.checkpoint = known.checkpoint.max(position.checkpoint);
         let is_current = *known == position;
-        // Only a damaged file can be put right without leaving the cluster.
+        // Clear only corruption, the one kind of damage that a member can fix without leaving the cluster.
         remembered
             .damage
             .retain(|of, (kind, _)| !(*of == id && is_current && *kind == DamageKind::Corrupt));

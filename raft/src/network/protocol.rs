@@ -26,7 +26,7 @@ use crate::interface::vitals::Vitals;
 /// [`Welcome::Remembers`], [`Request::Position`], [`Request::Disk`] and [`BootstrapRequest::Repair`].
 pub(crate) const PROTOCOL: u16 = 4;
 
-/// The oldest one that it still speaks.
+/// The oldest protocol version that this release still supports.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
 
 /// The text of [`BootstrapReply::Refused`] that ends a repair for good. After any other text the caller
@@ -130,7 +130,7 @@ pub(crate) enum AppendReply {
     Matches(Option<LogId>),
     /// The preceding entry does not match this node's log.
     Conflict(LogId),
-    /// Somebody else may lead.
+    /// This node has seen a higher vote, so another node may be the leader.
     HigherVote(Vote),
     /// This node has stopped.
     Stopped,
@@ -286,7 +286,7 @@ pub(crate) enum AdminRequest {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Response {
     Vote(VoteReply),
-    /// `None`: accepted.
+    /// The reason why a leadership transfer was refused, or `None` if it was accepted.
     Transfer(Option<String>),
     ReadIndex(u64),
     Clock {
@@ -331,7 +331,7 @@ pub(crate) enum PeerError {
 /// Requests of bootstrap and join, before the caller has an identity.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum BootstrapRequest {
-    /// Who are you, and do you hold data?
+    /// Asks for the node's identity, and whether it holds data.
     Probe,
     /// Become this node of this cluster.
     Adopt { cluster_uuid: String, incarnation: u32, node_id: u64, name: String },
@@ -362,7 +362,7 @@ pub(crate) struct RepairRequest {
 /// What must be done before the answer to a [`RepairRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum RepairStep {
-    /// Nothing: the receiver answers from what it knows.
+    /// Only reports. The receiver answers from its local state, without a majority.
     Report,
     /// A majority without the caller confirms the answer.
     Confirm,

@@ -52,7 +52,7 @@ pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
 /// key, a certificate, or both.
 #[derive(Clone)]
 pub struct PeerKeys {
-    /// To dial with, the newest version first.
+    /// The TLS connectors for outgoing connections, newest key version first.
     connectors: Arc<[(u32, TlsConnector)]>,
     pairs: Arc<BTreeMap<u32, Arc<CertifiedKey>>>,
     server: Arc<ServerConfig>,

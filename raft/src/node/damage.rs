@@ -31,7 +31,7 @@ impl Node {
     pub fn close_repair(&self) -> Result<(), Error> {
         let mut repair = self.core.health.repair.lock();
         let options = &self.core.options;
-        // After a failure, the record may be about new damage.
+        // Keep the record after a fatal error, because it may now describe new damage.
         if repair.is_some() && self.core.fatal.first().is_none() {
             DamageRecord::remove(&*options.disk, &options.data_dir)?;
             *repair = None;

@@ -319,7 +319,7 @@ impl Node {
             tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
-        // A simulation has many nodes in one process, and asks them itself.
+        // No global triggers in a simulation, which runs many nodes in one process and calls them directly.
         if firstcome_fault::is_installed() && !cfg!(simulation) {
             node.register_fault_triggers();
         }
@@ -772,7 +772,8 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         election_timeout_min: ms(options.election_min),
         election_timeout_max: ms(options.election_max),
         enable_pre_vote: Some(true),
-        // Off: it would silence a distant leader after one lost packet. `give_way` does its job.
+        // Disabled, because one lost packet would silence a distant leader.
+        // `give_way` handles quorum loss instead.
         quorum_loss_probe_interval: None,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),

@@ -311,7 +311,8 @@ async fn serve_requests(
     let reading = async {
         while let Some(requests) = reader.read::<Vec<(u64, Request)>>().await? {
             is_of_leader |= requests.iter().any(|(_, it)| matches!(it, Request::Heartbeat(_)));
-            // The periodic request tells a member that it was removed while connected.
+            // Answer the periodic clock request with `Removed`, so that a member removed while
+            // connected finds out.
             if requests.iter().any(|(_, q)| *q == Request::Clock) && is_removed(core, from) {
                 for (id, _) in requests {
                     drop(responses.send((id, Response::Failed(PeerError::Removed))));
@@ -475,7 +476,7 @@ async fn serve_snapshot(
     refuse_later_snapshot(&head)?;
     core.memory.check_leader(&head.vote.into_raft(), raft_log_id(head.meta.last))?;
     let (done, reply) = oneshot::channel();
-    // A task of its own: this one waits for the disk.
+    // Reply from a separate task, because this one blocks on the disk.
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);

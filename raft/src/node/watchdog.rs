@@ -37,7 +37,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         }
         let voters: Vec<u64> = now.membership_config.voter_ids().collect();
         core.leadership.set_voters(voters.len());
-        // Every time: a request that was in flight may have opened a link again.
+        // Prune on every pass, because an in-flight request may have reopened a connection to a
+        // former member.
         core.pool.retain(|id| now.membership_config.get_node(&id).is_some());
         core.pool.update_addresses(now.membership_config.nodes());
         let membership = now.committed_membership_config.log_id().as_ref().map(stored::LogId::from);

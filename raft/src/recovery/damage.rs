@@ -23,7 +23,7 @@ pub(crate) struct DamageRecord {
     pub(crate) reason: String,
     /// When the damage was found, or when the repair began, in ms since 1970.
     pub(crate) at_ms: i64,
-    /// From [`Stage::Leaving`] on, a majority has confirmed this.
+    /// The cluster's members. From [`Stage::Leaving`] on, a majority has confirmed this roster.
     pub(crate) roster: Roster,
     pub(crate) stage: Stage,
 }

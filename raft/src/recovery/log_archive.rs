@@ -44,7 +44,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let started = Instant::now();
     let started_at = Millis::new(core.clock.wall());
     loop {
-        // The earlier of two clocks, so that one jump does not empty the archive.
+        // Use the earlier of the local clock and log time, so that a jump in one cannot expire the
+        // whole archive.
         let now = started_at.plus(ms(started.elapsed())).min(core.state.applied().now);
         let expired = Millis::new(now.get().saturating_sub(ms(options.keep)));
         core.log_archive.begin_round();
@@ -81,7 +82,7 @@ fn writer(core: &Core) -> ArchiveWriter {
 /// Copies the applied log entries that the log archive lacks into it. Copies nothing while the
 /// encryption keys are missing, or the log lacks the last applied entry.
 fn catch_up(core: &Core) -> Result<(), Error> {
-    // The archive may hold the true entries for these revisions.
+    // A stale node must not write, because the archive may hold the correct entries for these revisions.
     if core.health.is_stale() {
         return Ok(());
     }

@@ -170,7 +170,7 @@ impl OfflineNode {
             entries = commands.map(|(index, command)| unstamped(index, Some(command))).collect();
         }
 
-        // The state first: until it is durable, only the log has the entries that were replayed.
+        // Close the state first: until it is durable, only the log has the replayed entries.
         self.state.close()?;
         let vote = stored::Vote::from(&types::Vote { leader_id, committed: false });
         let mark = Mark { index: last.index, bytes: encoded(&LogId::from(&last)) };

@@ -25,7 +25,7 @@ use crate::interface::fatal::FatalErrorSlot;
 use crate::store::counters::Counters;
 use crate::store::state_machine::block_in_place;
 
-/// A huge payload must not stall the link.
+/// The most bytes in one read of the log, so that a huge append cannot stall the link to a peer.
 const READ_BYTES_MAX: usize = 4 << 20;
 
 /// Handle to the log; also its own reader.

@@ -63,7 +63,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             else {
                 return;
             };
-            // Every command runs timers. If the whole shop was down, its data may be out of date.
+            // If the whole shop was down, its data may be stale, so hold back the report:
+            // every command runs timers.
             let was_shop_down = outage.time_without_quorum() > core.started.elapsed();
             let is_reported = match command {
                 Some(_) if was_shop_down && core.is_in(Mode::Comparing) => false,

@@ -51,7 +51,7 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         Some(Mode::Stale) if !core.application.is_for_repair(command) => {
             return Ok(early_reply(Outcome::Refused(Refusal::ShopClosed), &core.state.applied()));
         }
-        // A dispute is checked further down, where the node's own commands pass too.
+        // `Mode::Disputed` is checked later, on the path that the node's own commands also take.
         _ => {}
     }
     let Some(_permit) = core.admission.enter() else {
@@ -85,7 +85,7 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
             _ => {}
         })?;
     core.counters.decisions.observe(began.elapsed());
-    // Early answers come from rows that are no older than this, and so show the receipt.
+    // Keep the key in flight for `EARLY_AGE_MAX`. After that, any early answer is sure to see its receipt.
     if let Some(guard) = &mut guard {
         guard.decided(EARLY_AGE_MAX);
     }
@@ -334,7 +334,8 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
 /// cannot, or `is_wanted` rejects the outcome. Does a linearizable read first if the answer needs
 /// one, or the state may be older than [`EARLY_AGE_MAX`].
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
-    // An early answer runs the rules too, and only a failure in the log can be skipped.
+    // No early answers while failed commands are skipped:
+    // a rule that fails outside the log cannot be skipped.
     if core.options.skip_failed_commands {
         return None;
     }
@@ -348,7 +349,7 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
         .ok()
         .flatten()
     };
-    // Taken before the rows are read: they are at least as new as this.
+    // Take this time before reading the rows, so that they are at least this fresh.
     let known_at = core.read_queue.fresh_since();
     let mut found = answer()?;
     let is_fresh =

@@ -76,7 +76,7 @@ async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
             Err(failure) => {
                 tracing::debug!(%failure, "due work was not decided");
                 if failure.reason == FailureReason::RuleFailed {
-                    // It would fail again, and each attempt adds to the log.
+                    // Back off, because the rule would fail again and each attempt adds a log entry.
                     tokio::time::sleep(RULE_FAILURE_PAUSE).await;
                 }
                 return;

@@ -18,9 +18,9 @@ use redb::{BackendError, StorageBackend};
 use crate::db::yielding::yield_if_due;
 use crate::disk::DiskFile;
 
-/// Bytes that may wait: those of a usual checkpoint.
+/// The most bytes that are buffered before writing. A typical checkpoint fits.
 const PENDING_BYTES_MAX: usize = if cfg!(test) { 128 } else { 16 << 20 };
-/// Neighbours are joined until a write is this long.
+/// Adjacent writes are merged until they reach this size.
 const RUN_BYTES: usize = if cfg!(test) { 16 } else { 128 << 10 };
 /// What is written between two syncs. Syncs of the log wait behind it in the queue of the disk.
 pub(crate) const SYNC_BYTES: usize = 4 * RUN_BYTES;

@@ -41,7 +41,7 @@ use crate::error::Error;
 const BLOBS: Definition = Definition::new("blobs");
 const NAMES: Definition = Definition::new("names");
 
-/// The kernel caches the file too.
+/// The page cache is small, because the kernel caches the file too.
 const CACHE_BYTES: usize = 2 << 20;
 /// Bytes per transaction. Well below half the cache, or redb would write its pages twice.
 const BATCH_BYTES: usize = 512 << 10;

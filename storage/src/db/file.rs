@@ -132,7 +132,7 @@ pub(crate) fn redb_error(path: &Path, error: impl Into<redb::Error>) -> Error {
         redb::Error::TableTypeMismatch(mismatch) => {
             Error::corrupt(path, format!("table {} has another type", mismatch.table()))
         }
-        // Tables and types never change: damage.
+        // Tables and their types never change, so these errors mean corruption.
         error @ (redb::Error::TypeDefinitionChanged(_)
         | redb::Error::TableIsMultimap(_)
         | redb::Error::TableIsNotMultimap(_)) => Error::corrupt(path, error.to_string()),

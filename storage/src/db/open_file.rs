@@ -12,7 +12,7 @@ use crate::dir::LockedDir;
 /// An open redb file. Readers share it, so that it stays open, and its directory locked, until the
 /// last of them is done, also when a snapshot has taken its place meanwhile.
 pub(crate) struct OpenFile {
-    /// Taken only when it is dropped.
+    /// Always `Some`, until `drop` takes it.
     db: Option<Database>,
     /// The bytes of its large rows.
     pub(crate) blobs: Arc<BlobFile>,

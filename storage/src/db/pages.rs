@@ -144,7 +144,8 @@ impl Page {
         }
         let mut roots = Vec::new();
         for at in 0..rows {
-            // Its kind and length, then its root and the two widths, each after a flag.
+            // A table definition: its kind and length, then its root, key width and value width,
+            // each after a flag.
             let table = bytes.get(value_end(at)?..value_end(at + 1)?)?;
             let width = |at: usize| {
                 let bytes = u32_at(table, at + 1)?;

@@ -83,7 +83,7 @@ pub struct Identity {
     pub incarnation: u32,
     /// Raft id, never reused.
     pub node_id: u64,
-    /// Label.
+    /// The node's name.
     pub name: String,
     /// Whether the node may run.
     pub state: IdentityState,
@@ -152,7 +152,8 @@ impl NewState {
 
 impl Drop for NewState {
     fn drop(&mut self) {
-        // After `swap_in` there is nothing by this name; at the next start nothing is left anyway.
+        // This is a no-op after `swap_in`.
+        // A failure is only logged, because the next start removes the file anyway.
         if let Err(error) = self.locked.disk.remove(&self.path) {
             tracing::warn!(path = %self.path.display(), %error, "cannot remove a given-up snapshot");
         }

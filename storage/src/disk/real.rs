@@ -77,7 +77,7 @@ impl DiskFile for RealFile {
 impl Disk for RealDisk {
     fn make_dir(&self, path: &Path) -> io::Result<()> {
         DirBuilder::new().recursive(true).mode(DIR_MODE).create(path)?;
-        // The new directory's own name is durable only with its parent.
+        // Sync the parent, because that is what makes the new directory's entry durable.
         match path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             Some(parent) => self.sync_dir(parent),
             None => self.sync_dir(Path::new(".")),

@@ -39,9 +39,9 @@ enum Call {
 /// Which unsynced calls survive a crash.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Policy {
-    /// All: the disk was quick.
+    /// All unsynced calls survive.
     KeepAll,
-    /// None.
+    /// No unsynced call survives.
     DropUnsynced,
     /// The first few, as many as the seed says.
     KeepPrefix(u64),
@@ -53,7 +53,7 @@ pub enum Policy {
     HoldNames,
 }
 
-/// What is where.
+/// The contents of the simulated disk at one moment.
 #[derive(Clone, Default, Debug)]
 struct Image {
     files: BTreeMap<Inode, Vec<u8>>,

@@ -288,7 +288,7 @@ impl DiskFile for VolatileFile {
     }
 }
 
-/// A change of names that waits for its directory.
+/// A change to a directory entry that is not durable until the directory is synced.
 #[derive(Debug)]
 enum NameChange {
     Create(PathBuf, Arc<Inode>),
@@ -313,7 +313,7 @@ impl NameChange {
     }
 }
 
-/// What this process believes about names.
+/// The file names as this process sees them, including changes that are not durable yet.
 #[derive(Debug, Default)]
 struct Names {
     /// Files by name where this differs from the machine, or is open; `None`: there is none.

@@ -95,7 +95,7 @@ enum Worker {
     /// The calling thread: deterministic, for simulation and crash tests.
     Inline {
         writer: Box<Mutex<Writer>>,
-        /// Only in `work` and `wait_durable`, not within each call.
+        /// Whether writing happens only in `work` and `wait_durable`, and not within each call.
         on_demand: bool,
     },
 }

@@ -72,7 +72,7 @@ pub(super) struct Queue {
     began: u64,
     pub(super) closing: bool,
     pub(super) failure: Option<Error>,
-    /// Entries that follow each other.
+    /// The cached entries, with consecutive indexes.
     cache: VecDeque<Entry>,
     cache_bytes: usize,
     cache_bytes_max: usize,

@@ -182,10 +182,11 @@ impl Writer {
         if frame.is_empty() {
             return Ok(());
         }
-        // Only a segment that is no longer written can be deleted.
+        // Rotate away from a damaged segment, because the active segment cannot be deleted.
         let is_damaged = shared.damage.lock().segment == self.tail.segment().number;
         let wants_new = is_damaged || self.tail.is_full_for(frame, self.segment_bytes);
-        // If the directory was deleted, a new file would fail, and end the node with its last copy.
+        // Do not rotate if the directory was deleted:
+        // that would fail and stop the node, whose open files are the last copy.
         if wants_new && shared.locked.disk.lost().is_none() {
             self.is_purging |= is_damaged;
             let earlier = shared.index.lock().span();

@@ -258,7 +258,7 @@ impl IndexCursor {
         let end = index.undo_log.len().min(first + EXAMINED_MAX);
         for record in index.undo_log.range(first.min(end)..end) {
             if (self.low, self.high).contains(&record.key) {
-                // The first thing that happened to a key says whether it was there.
+                // A key's earliest undo record shows whether it existed at the cursor's revision.
                 self.was_there.entry(record.key).or_insert(!record.added);
             }
         }

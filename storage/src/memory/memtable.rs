@@ -17,7 +17,7 @@ use crate::memory::sorted_map::SortedMap;
 /// What a row costs beside key and value: its share of tree nodes and the allocator.
 const ROW_OVERHEAD_BYTES: usize = 96;
 
-/// What an earlier version costs beside its value.
+/// The memory overhead of an older row version, in addition to its value.
 const VERSION_OVERHEAD_BYTES: usize = size_of::<Version>();
 
 /// A blob counts this many times, so that pictures are saved sooner and take less memory than orders.
@@ -60,9 +60,9 @@ impl Row {
 /// Which revisions may be asked for: those of open views, and the published one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadHorizon {
-    /// The oldest.
+    /// The oldest revision that a reader may use.
     pub(crate) oldest: u64,
-    /// The newest.
+    /// The newest revision that a reader may use.
     pub(crate) newest: u64,
 }
 

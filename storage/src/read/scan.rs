@@ -209,7 +209,7 @@ pub(crate) fn prefix_end(prefix: Key) -> Bound<Key> {
     prefix.successor().map_or(Bound::Unbounded, Bound::Excluded)
 }
 
-/// What a batch is taken out of.
+/// The in-memory structure that a scan reads its batches from.
 enum MemorySource {
     Rows(Arc<RwLock<Memtable>>),
     Live(Arc<RwLock<LiveIndexes>>, IndexCursor),

@@ -107,7 +107,8 @@ impl RowReader<'_> {
         let table = table::require(index)?;
         let mut pass = |key: &Key| if sink(key) { Ok(()) } else { Err(self.damaged(table.name)) };
         if !table.is_stored() && self.revision == NEWEST && direction == Direction::Ascending {
-            // Apply itself reads, so no key changes meanwhile, and the lock keeps nobody waiting.
+            // The reader is the apply thread itself, so no key can change, and holding the lock
+            // blocks nobody.
             let live = self.layers.live.read();
             return live.ascending(index, &low, &high).take(limit).try_for_each(|key| pass(&key));
         }

@@ -17,7 +17,7 @@ pub trait Cipher: Debug + Send + Sync {
     fn open(&self, place: Place<'_>, sealed: &[u8]) -> Option<Vec<u8>>;
 }
 
-/// Where a part belongs. It opens nowhere else.
+/// The position that an encrypted part is bound to. It cannot be decrypted at any other.
 #[derive(Clone, Copy, Debug)]
 pub struct Place<'a> {
     /// The version of the master key.

@@ -42,7 +42,7 @@ pub struct Inspection {
     identity: Identity,
     layers: Layers,
     meta: Arc<StateMeta>,
-    /// A damaged log must not hide the state.
+    /// The log, or the error from opening it, so that the state can be inspected even if the log is damaged.
     log: Result<LogFiles, Error>,
     /// Whether the in-memory indexes have been built.
     filled: Mutex<bool>,

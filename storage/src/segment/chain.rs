@@ -58,11 +58,11 @@ pub(crate) fn is_among(names: &[OsString]) -> bool {
 #[derive(Debug)]
 pub(crate) struct Tail {
     segment: Arc<Segment>,
-    /// Where it begins.
+    /// The offset at which the next frame begins.
     at: u64,
     /// Up to here the file holds zeros, synced.
     reserved: u64,
-    /// Its number.
+    /// The number of the next frame.
     frame: u64,
     identity: FileIdentity,
 }

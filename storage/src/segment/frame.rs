@@ -30,7 +30,7 @@ use super::{Entry, Mark};
 const MAGIC: u32 = u32::from_le_bytes(*b"fcl1");
 pub(crate) const HEADER_BYTES: usize = 32;
 const ALIGN: usize = 32;
-/// Disks write this much whole.
+/// The unit that a disk writes atomically.
 const SECTOR_BYTES: usize = 512;
 
 const IDENTITY: u8 = 1;
@@ -76,7 +76,7 @@ impl<'a> Entries<'a> {
 #[derive(Default)]
 pub(crate) struct FrameBuilder {
     bytes: Vec<u8>,
-    /// Of the finished frame.
+    /// The payload size of the finished frame.
     payload_bytes: u32,
 }
 
@@ -233,7 +233,7 @@ pub(crate) enum FrameLookup<'a> {
     },
     /// Zeros, or a frame whose writing was cut short.
     Nothing,
-    /// Neither: bytes that nobody wrote.
+    /// Neither a valid frame nor an interrupted write: the bytes are corrupt.
     Damage(&'static str),
 }
 

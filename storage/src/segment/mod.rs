@@ -27,7 +27,7 @@ pub struct Entry {
 pub struct Mark {
     /// Last index that is gone.
     pub index: u64,
-    /// Opaque.
+    /// Raft's encoding of the mark, which storage does not interpret.
     pub bytes: Bytes,
 }
 

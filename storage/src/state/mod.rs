@@ -127,7 +127,7 @@ impl Decided {
 /// state's locks: it must not call back, only wake the thread that ends the process.
 pub use crate::error::FailureHook;
 
-/// What the state hides behind its handle.
+/// The data that all clones of a [`State`] handle share.
 pub(crate) struct Shared {
     blobs: Arc<BlobFile>,
     pub(crate) locked: Arc<LockedDir>,
@@ -217,7 +217,7 @@ impl State {
         let locked = Arc::clone(dir.locked());
         let path = locked.file(STATE_FILE);
         let pages = dir.check().clone();
-        // Nothing is written to rows of a later release, not even what redb writes by itself.
+        // Check the metadata read-only first, so that not even redb itself writes to a later release's file.
         let seen =
             file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
         let blobs = BlobFile::open(&locked, &seen)?;
@@ -303,7 +303,8 @@ impl State {
         // Under the lock, so that a checkpoint that takes these rows resets the counter after this
         // store.
         shared.unsaved_bytes.store(unsaved, Ordering::Relaxed);
-        // Also under the lock: no checkpoint may take the rows of a call that failed halfway.
+        // Record a failure under the lock too, so that no checkpoint can take the rows of a
+        // half-applied call.
         let decided = result.map_err(|error| shared.fail(error))?;
         drop(applier);
         reach(Point::ApplyCommitAfter);
@@ -350,7 +351,8 @@ impl State {
     /// generic, because each of hundreds of callers would get a copy.
     fn read_once(&self, f: &mut dyn FnMut(&ReadView)) -> Result<(), Error> {
         let view = self.view()?;
-        // As in apply, an error wins over a panic: rules rely on rows that it may have hidden.
+        // As in apply, report a read error rather than a panic:
+        // the error may have hidden rows that the rules rely on.
         let answer = panics::caught(|| f(&view));
         match (view.error(), answer) {
             (None, Ok(())) => Ok(()),
@@ -523,7 +525,7 @@ fn apply_all(
     skips_failed: bool,
 ) -> Result<Vec<Decided>, Error> {
     let mut answers = Vec::with_capacity(entries.len());
-    // What new views begin at until this call is over.
+    // Views that are opened during this call start at the revision that was applied before it.
     let horizon = applier.open.horizon(applier.meta.applied_index());
     applier.prune(horizon);
     for entry in entries {

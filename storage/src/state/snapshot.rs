@@ -52,7 +52,7 @@ const TRAILER: u8 = b'T';
 const HEAD_BYTES: usize = 9;
 const SUM_BYTES: usize = 8;
 
-/// What the receiver must have found.
+/// The row counts and checksums that the receiver verifies at the end of a snapshot.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 struct Trailer {
     /// Rows of every table by its number, as they are in the file.

@@ -58,9 +58,9 @@ pub(crate) struct Applier {
 /// What one log entry writes.
 #[derive(Default)]
 struct Writes {
-    /// To the active memtable.
+    /// The writes to the active memtable.
     rows: Vec<(RowKey, Slot)>,
-    /// To indexes in memory.
+    /// The writes to the in-memory indexes.
     live: Vec<(RowKey, Slot)>,
 }
 

@@ -31,7 +31,7 @@ const SHOWN_CHARS_MAX: usize = 40;
 pub(super) enum Origin {
     Own,
     Foreign,
-    /// Foreign, with columns that staff have mapped.
+    /// Another shop's file, whose columns staff have mapped to our fields.
     Mapped,
 }
 

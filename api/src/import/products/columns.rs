@@ -62,7 +62,7 @@ macro_rules! layout {
                     "이미지", "이미지 URL", "이미지 주소", "대표 이미지", "사진", "사진 주소",
                 ]).minor()
                 .means("The address of a picture."),
-                // What a variant without a price costs more than its parent.
+                // The difference between a variant's price and its parent's, for variants without a price.
                 Column::number("surcharge", &[])
                     .means("For a variant without a price, the amount to add to its product's price."),
                 Column::new("no_shipping", &["배송 없음", "배송 불필요"])

@@ -21,7 +21,7 @@ enum Topic {
     Hides,
     Shows,
     Harmless,
-    /// A price that shops show beside the one that is paid.
+    /// A list price, which is displayed next to the price that buyers pay.
     ListPrice,
     Price,
     Options,
@@ -222,9 +222,11 @@ impl Column {
         let mut named = table.lines.iter().filter_map(|it| it.filled("name").zip(it.at(place)));
         let has_only_flags = cells().all(|cell| flag::read(cell) != Err(flag::FlagError::Invalid));
         let topic = match topic_of(title) {
-            // Staff have chosen between two columns of one title.
+            // This column has the same title as the price column, and staff
+            // chose the other one as the price.
             _ if is_twin => Topic::ListPrice,
-            // With numbers in it, such a column would be the stock.
+            // An availability column means visibility only if it holds yes/no
+            // values. Numbers would be stock.
             Topic::Unknown if has_only_flags && is_about_availability(title) => Topic::Shows,
             topic => topic,
         };
@@ -260,7 +262,7 @@ impl Column {
             Topic::ListPrice if price > 0 => other.map(|_| Note::OtherPrice),
             Topic::Price | Topic::ListPrice => other.map(|_| Note::MayPrice),
             Topic::Options => is_option.then_some(Note::MayVary),
-            // Nobody knows which of yes and no is the one that hides.
+            // An unknown yes/no column may control visibility, and either value could mean hidden.
             Topic::Unknown if self.has_only_flags => Some(Note::MayHide),
             Topic::Unknown if hides == Some(true) && amount(cell).is_none() => Some(Note::MayHide),
             Topic::Unknown

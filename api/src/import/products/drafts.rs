@@ -53,7 +53,7 @@ pub(super) fn decide(
     // Adding each variant gives the parent a new version. Any further version is an edit by staff.
     let is_unedited = stored.row.version <= 1 + stored.extra.variants.len() as u64;
     let is_resolved = is_repeat && is_unedited && !has_doubts;
-    // A draft that no doubt explains was hidden by staff, and stays hidden.
+    // If no import warning explains why the product is a draft, staff hid it, so it stays hidden.
     let may_be_from_doubt = has_doubts || is_resolved || publish.has_mapping;
     if is_waiting
         && ((publish.is_requested && may_be_from_doubt) || (publish.omits_columns && is_resolved))
@@ -62,7 +62,8 @@ pub(super) fn decide(
         return true;
     }
     if is_repeat && !family.doubts.is_empty() {
-        // The same lines made it a draft, so they must not publish it now.
+        // An earlier import of these lines created the product as a draft, so
+        // repeating it must not publish it.
         family.head.flags.remove("draft");
     }
     if is_waiting && publish.omits_columns && family.head.flags.get("draft") != Some(&false) {

@@ -32,7 +32,7 @@ pub(super) struct Entry {
     pub(super) is_stock_unknown: bool,
     /// Why its stock cannot be read. That is an error only for a new product, because no other gets stock.
     pub(super) stock_fault: Option<StockFault>,
-    /// By the names of [`PRODUCT_FLAGS`].
+    /// The values of the product's flags, keyed by their names in [`PRODUCT_FLAGS`].
     pub(super) flags: BTreeMap<&'static str, bool>,
     pub(super) ships_from: Option<Date>,
     pub(super) cancel_until: Option<Millis>,

@@ -41,7 +41,7 @@ pub(super) enum Target {
     Named(Arc<Product>),
     /// A product that an earlier import of the same lines created. Later edits are kept.
     Repeated(Arc<Product>),
-    /// An error was reported.
+    /// The product could not be determined, and an error was reported.
     Unclear,
 }
 

@@ -94,7 +94,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                     .map_err(refusal)?;
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
-                // Level 1 has no drafts, and our own export has nothing to doubt.
+                // Skip the check at feature level 1, which has no drafts, and for our
+                // own export, which is unambiguous.
                 if rows.level().has(Feature::ProductDetails) && !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }
@@ -117,7 +118,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         }
         let is_our_export = table.header.has("product_id") && table.unknown.is_empty();
         if table.layout >= SHOPIFY || !(has_our_titles || is_our_export) {
-            // Only this shop's own titles say that a price is what buyers pay.
+            // Unless the file uses our own column titles, its prices may exclude tax, so add a note.
             let priced = families.iter().flat_map(Family::entries).filter(|it| it.price.is_some());
             priced.for_each(|entry| report.note(entry.line, Note::TaxIncluded));
         }

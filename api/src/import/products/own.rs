@@ -141,7 +141,7 @@ fn entry(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>) -> E
     });
     let needs_shipping = reader.flag(line, "requires_shipping");
     let is_empty = |column: &&str| line.has(column) && line.filled(column).is_none();
-    // Other shops write a word, such as `InStock`, where they do not count.
+    // Other shops write a word such as `InStock` for products whose stock they do not track.
     let is_word = line.filled("stock").is_some_and(|it| !it.contains(|c: char| c.is_ascii_digit()));
     let is_lenient =
         reader.origin == Origin::Mapped || (reader.origin == Origin::Foreign && is_word);
@@ -271,7 +271,7 @@ fn check_one_value(line: &Line, column: &str, reader: &mut Reader<'_>) {
     let is_list = match *parts {
         [_] if cell.matches('/').count() < 2 => return,
         [_] => false,
-        // `1,5 l` is a number, and `41,42` may be one.
+        // The comma may be a decimal separator: it is in `1,5 l`, while `41,42` is ambiguous.
         [whole, fraction]
             if digits(fraction) > 0 && (digits(whole) < 2 || digits(fraction) != 2) =>
         {

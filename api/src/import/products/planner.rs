@@ -25,7 +25,7 @@ pub(super) struct Planner<'a> {
     pub(super) rows: &'a ReadView,
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
-    /// The line that claimed each product, and each SKU.
+    /// The file line that uses each product id, and each SKU, for detecting duplicates.
     ids: BTreeMap<ProductId, usize>,
     skus: BTreeMap<String, usize>,
     /// The parents that the file changes, as they will be.

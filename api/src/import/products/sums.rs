@@ -54,7 +54,8 @@ pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>)
         let (is_certain, is_likely) = if entry.id.is_some() || entry.sku.is_some() {
             (false, false)
         } else if !entry.options.is_empty() {
-            // Sizes can be summed too, and then the row takes the name above it.
+            // A totals row may also sum the options column, and then looks
+            // like a variant of the product above.
             let has_name = ["name", "parent_id"].iter().any(|it| line.filled(it).is_some());
             (false, !has_name && matches(2) == 2)
         } else if is_label(&name) {

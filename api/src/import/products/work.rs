@@ -31,7 +31,7 @@ pub(super) struct Work {
 }
 
 pub(super) enum Task {
-    /// With the revision at which the file was checked.
+    /// Creates a product. Holds the revision at which the file was checked.
     Create(Box<Action>, Revision),
     Update(ProductId, Box<Entry>),
     SetStatus {

@@ -35,7 +35,7 @@ pub(super) const TAKEN_BACK: &str = "taken_back";
 const NO_ORDER: &str = "no_order";
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-/// The rules refuse an older transfer.
+/// The maximum age of a transfer. The domain rules refuse older ones.
 const AGE_MAX_MS: i64 = 366 * DAY_MS;
 /// Banks date the transfers of a weekend or a holiday on the next working day.
 const AHEAD_MAX_MS: i64 = 7 * DAY_MS;
@@ -142,7 +142,8 @@ impl<'r> Planner<'r> {
         for credit in credits {
             let words = format!("{} {}", credit.payer, credit.text);
             let words: String = words.chars().take(2 * TEXT_CHARS_MAX).collect();
-            // A text has no colon, so it never equals a gist.
+            // The text hashed for `line` has no colon, so its digest never
+            // equals the `from:` digest in `gist`.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
             let gist = if source.is_empty() {

@@ -39,7 +39,7 @@ const FULL_TIME: Duration = Duration::from_secs(1);
 /// Clients that poll without keeping a connection get as many handshakes in this time as the node has
 /// slots. A handshake costs as much as twelve polls, so they then cost about as much as the others.
 const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
-/// The longest time until such a client's next poll.
+/// The longest poll interval for a client that does not keep its connection open.
 const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);
 
 /// Which requests a connection may make.
@@ -55,9 +55,9 @@ pub(crate) enum Scope {
 /// What a connection is doing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Activity {
-    /// Closing it would cut off work that must not be lost.
+    /// Closing the connection would interrupt work that must not be lost.
     Busy,
-    /// It waits for its next request, after this many.
+    /// The connection is waiting for its next request. Holds the number of requests so far.
     Idle(u64),
     /// It waits for a client that has stopped reading a response or sending a request head.
     Stalled,

@@ -50,7 +50,7 @@ pub(super) struct State {
     /// The evictable connections, numbered in the order in which they became idle or stalled.
     evictable: BTreeMap<u64, Evictable>,
     pub(super) evictable_by_client: BTreeSet<(Client, Inactivity, u64)>,
-    /// The numbers of those that are idle.
+    /// The keys in `evictable` of the connections that are idle.
     pub(super) idle: BTreeSet<u64>,
     last_number: u64,
     /// When a connection last found the node full.

@@ -25,7 +25,7 @@ impl Call {
         let operation = self.route.operation;
         let node = &self.app.node;
         let missing = || operation.missing_feature(node.level(), &is_used);
-        // Levels only rise, so only a refusal needs current rows.
+        // The feature level only rises, so a stale read can only cause a false refusal. Catch up only then.
         if operation.features.is_empty() || missing().is_none() {
             return Ok(());
         }

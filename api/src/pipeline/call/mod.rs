@@ -100,7 +100,7 @@ impl Call {
     /// cluster key is not loaded.
     pub(crate) fn secret_of(&self, key: &str, subject: &[u8]) -> Result<[u8; 32], Problem> {
         let mut mac = self.fingerprint_key()?;
-        // A fingerprint begins with the name of a route instead, so none is equal to a secret.
+        // Domain separation: fingerprints start with a route name, so none can equal a derived secret.
         for part in [b"secret of a retry", key.as_bytes(), subject] {
             feed(&mut mac, part);
         }

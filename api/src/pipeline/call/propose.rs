@@ -164,7 +164,8 @@ impl Call {
 
     async fn decide_with_text(&self, command: &Command) -> Result<Reply, Problem> {
         match self.decide_as_is(self.with_sealed_text(command).await?).await {
-            // Another request has made the buyer's key first, or the feature level has just risen.
+            // Seal again and retry: another request created the buyer's data key
+            // first, or the level has just risen.
             Err(problem) if problem.code() == Code::NotReady => {
                 self.decide_as_is(self.with_sealed_text(command).await?).await
             }

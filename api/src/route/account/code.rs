@@ -21,7 +21,7 @@ use crate::problem::{Code, Problem};
 /// What a code is valid for. Its MAC covers the whole scope.
 pub(super) struct CodeScope {
     purpose: CodePurpose,
-    /// What its requests are counted under.
+    /// The e-mail index under which requests for the code are counted.
     email: EmailIndex,
     address: EmailIndex,
     context: String,

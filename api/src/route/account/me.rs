@@ -152,7 +152,7 @@ pub(super) async fn verify(
     password: Password,
     opened: &UnlockedAccount<'_>,
 ) -> Result<(), Problem> {
-    // Only somebody who is logged in gets here.
+    // The caller is already logged in, so treat the device as known.
     let from = (opened.account.email_index, Device::Known);
     let verified = verify_password(call, from, Some(opened), password).await;
     verified.map(drop).map_err(|problem| match problem.code() {

@@ -104,7 +104,7 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     if reply.replayed && call.now() > reply.decided.now.plus(CODE_LIFE_MS) {
         return Err(Problem::new(Code::EmailCodeInvalid));
     }
-    // The limit of the address is meant for wrong codes.
+    // The per-IP rate limit is meant for wrong codes, so refund this request.
     call.refund_address();
     call.count_unused_codes(-1);
     let tokens = tokens_of(&call, decided_session(&reply)?)?;

@@ -31,7 +31,7 @@ use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::table::routes;
 
-/// The longest reason.
+/// The maximum length of an audit reason, in characters.
 pub(crate) const REASON_CHARS_MAX: usize = 200;
 
 routes! {

@@ -107,7 +107,8 @@ fn unread_of(
 /// Fails if retention has removed events after this position.
 fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), Problem> {
     let removed_until = unread.removed_until;
-    // A position inside the last removed entry may have had more events after it.
+    // A cursor inside the last removed log entry has expired too, because
+    // later events of that entry are gone.
     if removed_until.get() > 0
         && after.is_some_and(|after| after < EventPosition::end_of(removed_until))
     {

@@ -249,7 +249,7 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
     .await
 }
 
-/// What a file of orders is for.
+/// The columns and number formatting of an order export.
 #[derive(Clone, Copy)]
 struct FileKind {
     layout: OrderColumns,
@@ -274,7 +274,7 @@ async fn order_file(
     let place = call.app.streams.enter(call.caller, call.address)?;
     let until = call.read(|_| ()).await?.revision;
     let marks = match audit {
-        // The response to HEAD reveals nothing.
+        // A HEAD response contains no personal data, so it needs no audit entry and marks no orders.
         _ if call.is_head => {
             return Ok(stream_file(call, (place, until), columns, |_, _, _: Option<()>, _| {
                 Ok(None)
@@ -289,7 +289,7 @@ async fn order_file(
     };
     let until = marks.as_ref().map_or(until, |marks| marks.until);
     if marks.is_some() {
-        // The marks list the orders of the file, which are all being packed by now.
+        // The marks now select the orders. All of them were just marked as packed, so drop that filter.
         search.filter.is_packed = None;
     }
     let is_production = call.app.options.production;

@@ -13,7 +13,7 @@ use crate::problem::Problem;
 
 /// Which parcels an export has marked.
 pub(super) struct Marks {
-    /// The export's log entry. The file has no later order.
+    /// The revision of the export's log entry. Orders placed after it are not in the file.
     pub(super) until: Revision,
     /// The time of that entry. The file has no order that was paid later.
     paid_by: Millis,

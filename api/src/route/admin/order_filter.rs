@@ -42,7 +42,7 @@ pub(super) const PRE_ORDER: Parameter = parameter(
 pub(super) const PACKED: Parameter =
     parameter("packed", Form::Flag, "Only orders that are being packed, or only the others.");
 
-/// Which orders staff want.
+/// The query parameters by which staff filter orders.
 pub(crate) const FILTERS: [Parameter; 16] = [
     parameter("number", Form::Text, "Only the order with this number."),
     parameter(
@@ -90,7 +90,7 @@ pub(crate) const FILTERS: [Parameter; 16] = [
     parameter("placed_before", Form::Instant, "Only orders placed earlier than this instant."),
 ];
 
-/// What [`FILTERS`] ask for.
+/// The parsed values of [`FILTERS`].
 #[derive(Clone, Copy)]
 pub(crate) struct OrderSearch {
     pub(crate) filter: OrderFilter,
@@ -178,7 +178,8 @@ impl OrderSearch {
         let Some(order) = number.find(view).and_then(|id| view.get::<Order>(id)) else {
             return Page { items: Vec::new(), next: None };
         };
-        // The other filters apply too, so list the orders of its ticket, which are adjacent.
+        // Apply the other filters by listing from this order's ticket on,
+        // then keep only the matching number.
         let before = Revision::new(order.ticket.revision.get().saturating_sub(1));
         let ticket_after = self.filter.ticket_after.max(Some(before));
         let filter = OrderFilter { ticket_after, ..self.filter };

@@ -165,7 +165,7 @@ fn references(order: &Order) -> impl Iterator<Item = &str> {
         .iter()
         .flat_map(|it| &it.transfers)
         .filter_map(|it| it.reference.as_ref()?.readable());
-    // A capture without a reference has a name that is the same for all orders.
+    // Skip captures without a provider reference: their `outside` placeholder is the same for all orders.
     let captures = payment
         .captures
         .iter()

@@ -109,7 +109,7 @@ async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.id()?;
     if call.app.node.cluster(true).await?.is_rejoining(id) {
-        // Its repair has removed that id already. The entry in the audit log keeps the node out.
+        // The repair has already removed this member id. The audit entry stops the node from rejoining.
         record(&call, ClusterRequest::RemoveMember(id)).await?;
     } else {
         apply(&call, MembershipChange::Remove(id)).await?;

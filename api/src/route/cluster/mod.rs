@@ -62,7 +62,7 @@ const CHANGE: Spec = Spec {
     tag: "cluster",
     permission: Permission::ClusterAdmin,
     budget: Budget::Unbounded,
-    // Membership and leadership are not rows, so no command has the result.
+    // Membership and leadership changes are not commands and have no receipt, so store the response.
     key: KeyRule::Stored,
     body_optional: true,
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],

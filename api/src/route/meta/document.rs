@@ -32,7 +32,7 @@ routes! {
     /// Shows this document as a web page, from which requests can be sent.
     viewer => viewer;
 
-    /// What the web pages load.
+    /// Serves the static files that the documentation pages load.
     viewer_file { hidden: true, codes: &[NotFound] } => file;
 
     /// Explains each error code: what happened, whether the request ran, and what to do.

@@ -26,7 +26,7 @@ mod op {
 routes! {
     with { tag: "next", budget: Admin, hidden: true }
 
-    /// Notes something on an order.
+    /// Adds a note to an order.
     annotate_order { permission: OrdersAct } => note;
 
     /// Raises the feature level of the cluster by one.

@@ -267,7 +267,7 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
             let list = view.get::<NextDropList>(whole_product(&product));
             shown.next_drop_requests = Some(list.map_or(0, |it| it.requests));
         }
-        // The cache can check the size of JSON only, and many large sales add up.
+        // Serialise products with many variants, because the cache can measure only JSON responses.
         let variants: usize = shown.sales.iter().flatten().map(|sale| sale.variants.len()).sum();
         let response = if variants > VARIANTS_MAX {
             ApiResponse::json(call.route, &shown)?

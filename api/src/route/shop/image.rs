@@ -47,7 +47,7 @@ struct Found {
     id: ImageId,
     format: ImageFormat,
     bytes: u32,
-    /// `None` if no better file for this URL can follow.
+    /// Set if a better file for this URL may become available later, and otherwise `None`.
     cache_control: Option<&'static str>,
 }
 

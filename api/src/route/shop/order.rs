@@ -68,7 +68,7 @@ pub(crate) const PLACE_ORDER: Spec = Spec {
     ],
     ..Spec::POST
 };
-/// The words for a status, for filters.
+/// The order status values that filters accept.
 pub(crate) const STATUS: Form = Form::Words(&STATUS_WORDS);
 const STATUS_WORDS: [&str; Status::ALL.len()] = {
     let mut words = [""; Status::ALL.len()];

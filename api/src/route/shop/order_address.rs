@@ -78,7 +78,7 @@ async fn set(
     let make = || {
         let OrderAddress { address_id, mut address } = call.json()?;
         let previous = before.and_then(|order| previous(call, order));
-        // A correction that names no country stays in the order's.
+        // If the corrected address has no country, keep the order's current country.
         if let Some(address) = address.as_mut().filter(|it| it.country.is_none()) {
             address.country = previous.as_ref().map(|(_, country)| country.as_str().to_owned());
         }

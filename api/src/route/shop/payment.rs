@@ -262,7 +262,7 @@ fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Prob
         link = external.links.last();
     }
     let Some(sealed) = link.and_then(|it| it.url.as_ref()) else { return Ok(None) };
-    // The link was sealed for the order that it was made for.
+    // The link was sealed with the id of the order that it was created for, which may be an earlier order.
     let payment = PaymentId::new(external.origin.unwrap_or(order.id).get());
     let pay_page =
         call.data_key(order.customer)?.and_then(|key| key.open_client_secret(payment, sealed));
@@ -393,7 +393,7 @@ pub(crate) async fn when(
     let last_deadline = deadline + BUCKET_PATIENCE;
     let mut pause = FIRST_LOOK;
     loop {
-        // The provider's time counts from when the bucket lets the call go.
+        // Restart the provider's timeout while the call is still waiting for the log upload to the bucket.
         if waiting.is_some() && call.read_applied(|view| may_await_bucket(view, id))?.value {
             deadline = last_deadline.min(Instant::now() + PATIENCE);
         }

@@ -105,7 +105,8 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
             None
         };
     }
-    // After a decline, the callback may be an old one, which would use up an attempt.
+    // Trust an authorisation only before the first attempt: later it may be
+    // stale and would use up an attempt.
     let report = if event.claim == Claim::Authorized && payment.attempt == 0 {
         ProviderReport::Authorized { reference: event.name }
     } else if is_about_to_ask(rows, &order, provider) {

@@ -68,7 +68,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
     if has_new_zone {
-        // The next delivery should already count its days in the new zone. If this fails, the leader catches up.
+        // Store the new zone's offsets now, for the next delivery. If this
+        // fails, the leader stores them later.
         call.await_applied(&reply).await?;
         if let Err(error) = zone_offsets::store(&call.app.node).await {
             tracing::debug!(%error, "the leader will store the offsets of the time zone");

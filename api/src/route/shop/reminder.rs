@@ -38,7 +38,7 @@ routes! {
     /// Returns the caller's request to hear of a product's next sale.
     get_next_drop_request => get_request;
 
-    /// Takes that request back.
+    /// Cancels the caller's request to hear of a product's next sale.
     cancel_next_drop_request => cancel_request;
 }
 

@@ -58,7 +58,7 @@ const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
 /// An oversized upload still gets its error response if it declares at most this length.
 const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
-/// A URI above the 8 KiB limit still gets a problem document.
+/// Well above the 8 KiB URI limit, so that an overlong URI still gets a problem document.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
 
@@ -168,7 +168,7 @@ enum Event {
 /// after `born`, plus 1; 0 means that the connection is not in that phase.
 struct Phase {
     born: Instant,
-    /// A request head began.
+    /// The client has started to send a request head.
     head_since: AtomicU64,
     /// The client has stopped reading the pending output.
     unread_since: AtomicU64,
@@ -184,7 +184,7 @@ struct Phase {
     is_protected: AtomicBool,
     /// The client may still be sending a body that no handler reads.
     leaves_body: AtomicBool,
-    /// How much of that body is drained.
+    /// How many bytes of an unread request body are read and discarded before closing.
     linger_bytes: AtomicUsize,
     /// The server has closed its side.
     closed_since: AtomicU64,
@@ -513,7 +513,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
-        // A response without a body is one part.
+        // A response without a body is written as a single slice, so only that case can be hyper's refusal.
         let refusal = match parts {
             [head] => this.poll_refusal(cx, head),
             _ => None,

@@ -10,7 +10,7 @@ use firstcome_storage::cipher::Cipher;
 use firstcome_terminal::credentials;
 use firstcome_terminal::exit::ExitError;
 
-/// What to do about a version that is missing.
+/// The advice to print when the key file lacks a master key version.
 pub(super) const ADVICE: &str =
     "pass --key-file FILE with it; for a retired version, add its line to a copy of the key file";
 
@@ -64,11 +64,11 @@ impl KeyFile {
     }
 }
 
-/// How a key file fits a backup.
+/// The result of checking a key file against the master key versions that a backup needs.
 pub(super) struct Fit {
     /// The versions that the backup needs.
     pub(super) needed: Vec<u32>,
-    /// `None` without a key file.
+    /// Describes each needed version that is missing or different; `None` without a key file.
     misfits: Option<Vec<String>>,
 }
 

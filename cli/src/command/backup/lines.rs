@@ -13,7 +13,7 @@ type Trial<'a> = &'a dyn Fn(&Archive) -> anyhow::Result<Result<Restore, RestoreE
 
 /// A part of an archive in which each file continues the one before it.
 pub(super) struct Line {
-    /// The files, and perhaps some that lie beyond `end`.
+    /// The line's files. Some may contain revisions after `end`.
     pub(super) archive: Archive,
     /// The last revision of the line, or of the target if that comes first.
     pub(super) end: u64,
@@ -42,7 +42,7 @@ fn follow(mut archive: Archive, dir: &Path, trial: Trial<'_>) -> anyhow::Result<
         drop(std::fs::remove_dir_all(dir));
         match reached {
             Err(RestoreError::HashDiffers(_, first)) => archive.leave_out(first),
-            // What lies beyond a gap belongs to the other line.
+            // This line ends at a gap. The files after the gap belong to the other line of history.
             Ok(end) | Err(RestoreError::Gap(end, _) | RestoreError::ArchiveEnds(end)) => {
                 return Ok(Some(Line { archive, end }));
             }

@@ -35,7 +35,7 @@ and payments, mail and webhooks are held. Next:
   4. Compare with your payment provider, and open the shop: firstcome reopen
 See `firstcome manual runbook/restore#reopen-the-shop`.";
 
-/// What an operator must do where no archive does it.
+/// The changes that an operator must repeat by hand if no log archive replays them.
 pub(crate) const REPEAT_BY_HAND: &str = "erased customers, blocked or demoted staff, removed webhooks \
     and retired keys may be back: repeat every erasure, block, demotion, removal and key retirement \
     made since";
@@ -59,7 +59,7 @@ pub(super) struct RestoreArgs {
     node_id: Option<u64>,
 }
 
-/// What a restored shop may call.
+/// Whether a restored shop keeps its connections to external services.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 pub(crate) enum Connections {
     /// For the real shop.

@@ -28,7 +28,7 @@ pub(super) struct SourceArgs {
     key: KeyArgs,
 }
 
-/// How far to go beyond the backup.
+/// The options for replaying archived log entries on top of the backup.
 #[derive(clap::Args)]
 #[group(id = "replay")]
 pub(crate) struct ArchiveArgs {
@@ -107,7 +107,7 @@ impl ArchiveArgs {
     }
 }
 
-/// The files, opened.
+/// The opened backup and log archive that a restore reads.
 pub(crate) struct Source {
     file: SeekableFile,
     pub(crate) head: BackupHeader,
@@ -115,7 +115,7 @@ pub(crate) struct Source {
     pub(crate) archive: Option<Archive>,
     pub(crate) target: RestoreTarget,
     pub(super) accepts_loss: bool,
-    /// What a warning calls the log, if there is none.
+    /// The name for the log archive in the warning that it is missing.
     pub(crate) name_of_log: &'static str,
 }
 
@@ -157,7 +157,8 @@ impl Source {
     pub(super) fn fit_of(&self, restore: &Restore) -> anyhow::Result<Fit> {
         let mut needed: Vec<_> =
             restore.read(|rows| versions_in_use(rows))?.into_iter().map(KeyVersion::from).collect();
-        // The rows may have retired the version that encrypts the backup, but a restore starts with it.
+        // The version that encrypts the backup is needed to read it, even if
+        // the restored rows have retired it.
         let of_head = self.head.keys.iter().flatten();
         needed.extend(of_head.filter(|it| Some(it.version) == self.head.encrypted_with).cloned());
         needed.sort();
@@ -200,7 +201,7 @@ impl Source {
             let target = RestoreTarget::Revision(line.end);
             begun = Restore::begin(self.backup()?, Some((&line.archive, target)), dir, member);
         }
-        // Another process may have made it meanwhile.
+        // Another process may have created the directory meanwhile, and then it is not ours to remove.
         let is_ours = match &begun {
             Err(RestoreError::BackupTooNew | RestoreError::Storage(Error::InUse { .. })) => false,
             Err(RestoreError::Storage(Error::Foreign { path, .. })) => path != dir,

@@ -55,7 +55,7 @@ fn verify_checksums(source: &Source, json: bool) -> anyhow::Result<Exit> {
 }
 
 pub(super) fn inspect(source: &Source, json: bool) -> Exit {
-    // The head of a backup of release 0.1.0 names no keys, so its rows have to tell.
+    // Backups of release 0.1.0 list no key versions in their header, so restore the rows to find them.
     let fit_of_rows = || {
         let temporary = tempfile::tempdir().ok()?;
         let member = (source.head.next_node_id, NOBODY);

@@ -12,7 +12,7 @@ use firstcome_load::bench::{self, Abuse, Beside, Plan, Through};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::parse;
 
-/// Sizes of a shoe.
+/// The number of variants in a realistic sale, such as the sizes of a shoe.
 const REAL_VARIANTS: u64 = 10;
 
 #[derive(clap::Args)]

@@ -63,7 +63,7 @@ Once it has joined, start it with `serve`.")]
     Remote(RemoteVerb),
 }
 
-/// What a running cluster is asked for.
+/// The subcommands that send a request to a running cluster.
 #[derive(Subcommand)]
 enum RemoteVerb {
     /// Show leader, term, revision, and how many node failures the cluster still tolerates.
@@ -210,7 +210,7 @@ async fn run_remote(
                 Some(member) => Transfer { to: Some(id_of(&client, &member).await?) },
                 None => Transfer { to: None },
             };
-            // Only for its name.
+            // The member list is needed only to print the new leader's name.
             let members = known_cluster(&client).await.map_or_default(|it| it.members);
             let request = op::transfer_leader(&body);
             show(&client, request, format, |done: &LeaderTransferBody| {

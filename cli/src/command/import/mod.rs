@@ -16,7 +16,7 @@ use firstcome_terminal::client::{Remote, print};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::Format;
 
-/// As long as a node may take.
+/// The timeout for an import, which matches the node's own time limit.
 const LIMIT: Duration = Duration::from_mins(5);
 
 #[derive(clap::Args)]

@@ -26,7 +26,7 @@ impl Draft {
     /// Creates a private temporary directory for files that `finish` later moves to `target`, which
     /// must be absolute.
     pub(super) fn begin(target: &Path) -> anyhow::Result<Self> {
-        // On the same file system as the target.
+        // Create the directory on the target's file system, so that its files can be renamed into place.
         let near = target.ancestors().find(|dir| dir.exists()).unwrap_or(target);
         let mut builder = tempfile::Builder::new();
         builder.prefix(".firstcome-init-").permissions(Permissions::from_mode(0o700));
@@ -108,7 +108,7 @@ pub(super) fn require_free(dir: &Path, names: &[impl AsRef<str>]) -> Result<(), 
 /// that cannot check that atomically.
 fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
-        // Some file systems, such as NFS, lack the flag. The name was free a moment ago.
+        // Some file systems, such as NFS, lack `NOREPLACE`. The caller has just checked that `to` is free.
         Err(Errno::INVAL | Errno::NOSYS) => fs::rename(from, to),
         renamed => Ok(renamed?),
     }

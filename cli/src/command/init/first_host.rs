@@ -68,7 +68,8 @@ pub(super) async fn run(
             .as_ref()
             .map_or_else(|| url.clone(), |it| ShopUrl { host: it.name.clone(), ..url.clone() });
         result["url"] = json!(url.to_string());
-        // A program needs the tokens before the other hosts can answer for the certificate.
+        // With `--json`, do not wait for the certificate: it may need the
+        // other hosts, which need the tokens.
         if let Some(acme) = installation.acme.filter(|_| !format.is_json()) {
             if acme.expires_at.is_none() {
                 await_certificate(&|| installation::local_client(&paths, &config), &acme).await?;
@@ -190,7 +191,7 @@ async fn install(
     };
     let text = settings.text(&own, &[], &paths.data);
     let key = paths.key_file();
-    // The key of an interrupted run, or of the package, may have been copied already.
+    // Reuse a key from an interrupted run or from the package, because the operator may have saved a copy.
     let master = if key.exists() { credentials::load(&key)? } else { credentials::generate()? };
     let config = installation::check(&text, &settings)?;
     node::check_ports(&config.settings).await?;
@@ -285,7 +286,7 @@ async fn await_certificate(
 /// over HTTP but not HTTPS. Fails if the primary name still answers only over HTTP, and warns of
 /// other problems. Does nothing if the names cannot be listed.
 async fn await_names(client: &Client) -> anyhow::Result<()> {
-    // Port 80 shows that this host can reach the address, so browsers will fail at the other port too.
+    // If HTTP works from this host but HTTPS does not, the HTTPS port is closed for browsers too.
     let is_closed = |name: &NameBody| {
         name.addresses
             .iter()

@@ -137,7 +137,7 @@ struct Relay {
     /// Its encryption; none is for this machine only [default: starttls, or implicit on port 465].
     #[arg(long, value_name = "MODE", requires = "smtp_host", value_parser = ["starttls", "implicit", "none"])]
     smtp_tls: Option<String>,
-    /// Who logs in there.
+    /// User name for the SMTP relay.
     #[arg(long, value_name = "USER", requires_all = ["smtp_host", "smtp_password_file"])]
     smtp_user: Option<String>,
     /// File with that user's password; it is copied.
@@ -184,7 +184,7 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         });
     }
     let dir = dir.unwrap_or_else(|| ".".into());
-    // Before anybody answers questions in vain.
+    // Check this first, so that nobody answers the questions only to get an error.
     draft::require_free(&dir, &[SETTINGS_FILE, KEY_FILE, DATA_DIR, service::FILE])?;
     let is_attended = io::stdin().is_terminal() && io::stderr().is_terminal();
     if is_attended && format == Format::Text && answers == Answers::default() {

@@ -17,14 +17,14 @@ use crate::host::template::{absolute, program};
 
 const LOOPBACK: &str = "127.0.0.1";
 
-/// What is to be written.
+/// The installation that `init` will write.
 pub(super) struct Plan {
-    /// As it was typed.
+    /// The target directory, as the user typed it.
     pub(super) dir: PathBuf,
     pub(super) absolute_dir: String,
     /// The absolute path of this program.
     pub(super) program: String,
-    /// Absolute.
+    /// The absolute path of the backup directory.
     pub(super) backup_dir: Option<String>,
     pub(super) nodes: Vec<NodeEntry>,
     pub(super) api_port: u16,
@@ -37,7 +37,7 @@ impl Plan {
     pub(super) fn new(dir: PathBuf, answers: Answers) -> anyhow::Result<Self> {
         let api_port = answers.port.unwrap_or(API_PORT);
         let peer_port = answers.peer_port.unwrap_or(PEER_PORT);
-        // Each node's host, and what it adds to the ports.
+        // Each node's host, and its offset from the base port numbers.
         let places: Vec<(&str, u16)> = if answers.hosts.is_empty() {
             (0..answers.nodes.unwrap_or(1)).map(|at| (LOOPBACK, at)).collect()
         } else {

@@ -44,7 +44,7 @@ fn caddy(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
         file.replace("dial_timeout", &tls)?.replace("lb_policy", "&\nheader_up Host {hostport}")?;
     }
     if nodes.len() == 1 {
-        // Avoiding the only node would turn a slow moment into an outage.
+        // Remove the health checks: marking the only node as down would turn a slow response into an outage.
         file.remove(&["# Without this", "fail_duration", "# Only nodes", "health_"])?;
     }
     Ok(())
@@ -94,7 +94,7 @@ fn haproxy(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
         file.replace("bind 127.", &bind)?;
     }
     if plan.nodes.len() == 1 {
-        // As for Caddy.
+        // Remove the health checks: marking the only node as down would turn a slow response into an outage.
         file.remove(&["# A node that says nothing", "default-server"])?;
     }
     Ok(())

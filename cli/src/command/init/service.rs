@@ -26,7 +26,7 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
             "# It can write only to BindPaths: add a line for backup.dir.",
         )?
         .replace("ReadWritePaths=", &paths.join("\n"))?
-        // Hides home directories too, but for the paths above.
+        // `tmpfs` hides the home directories too, but still exposes the `BindPaths` above.
         .replace("ProtectHome=", "ProtectHome=tmpfs")?
         // The user may be a person, whose other programs must keep their shared memory.
         .remove(&["Group=", "Environment=", "StateDirectory", "RemoveIPC="])?;

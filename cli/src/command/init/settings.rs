@@ -19,9 +19,9 @@ const HEAD: &str = "\
 /// A part of the file.
 struct Section {
     comment: &'static str,
-    /// What its keys begin with.
+    /// The prefixes of the setting keys that belong to this section.
     prefixes: &'static [&'static str],
-    /// Shown as comments while the first of them is not set.
+    /// Example settings, written as comments unless the first of them is set.
     examples: &'static [(&'static str, &'static str)],
 }
 
@@ -67,7 +67,7 @@ const SECTIONS: [Section; 6] = [
 /// The file, and the files beside it that only their owner may read.
 pub(super) struct Settings {
     pub(super) text: String,
-    /// Name and content.
+    /// The name and content of each secret file.
     pub(super) secrets: Vec<(String, String)>,
 }
 
@@ -141,7 +141,7 @@ fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("node.data_dir", &format!("{{dir}}/{DATA_DIR}/{{name}}"))?;
     match plan.nodes.as_slice() {
         [only] => builder.set("node.name", &only.name)?,
-        // The health checks of the proxy files need that long.
+        // The generated proxy configurations need 3 s for their health checks to notice a stopping node.
         _ => builder.set("node.stop_grace", "3s")?,
     }
     if !plan.is_distributed() {
@@ -151,7 +151,8 @@ fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("tls.api.cert", "{dir}/certs/api.pem")?;
     builder.set("tls.api.key", "{dir}/certs/api.key")?;
     if !are_addresses(hosts) {
-        // On its own machine, a name often resolves to a loopback address. This takes IPv4 and IPv6.
+        // A host's own name often resolves to loopback there, so listen on
+        // `[::]`, which covers IPv4 and IPv6.
         builder.set("node.listen.api", &format!("[::]:{}", plan.api_port))?;
         builder.set("node.listen.peer", &format!("[::]:{}", plan.peer_port))?;
     }

@@ -114,7 +114,7 @@ pub(super) struct Awaited {
     /// Orders per page, from 1 to 100.
     #[arg(long, default_value_t = 100, value_parser = parse::count::<u32>)]
     limit: u32,
-    /// Where the page before has ended.
+    /// Cursor from the previous page, to continue the list.
     #[arg(long, allow_hyphen_values = true)]
     cursor: Option<String>,
 }

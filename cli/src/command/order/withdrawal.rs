@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::{ORDER, OrderName, refund};
 use crate::command::time;
 
-/// What every statement says.
+/// The arguments that all withdrawal statements share.
 #[derive(clap::Args)]
 pub(super) struct Statement {
     #[arg(help = ORDER)]

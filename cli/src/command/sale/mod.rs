@@ -33,7 +33,7 @@ use serde_json::Value;
 use super::order::extension;
 use crate::command::price::Price;
 
-/// As long as a node may take to add up a large sale.
+/// The timeout for `totals`, which allows for a node to add up a large sale.
 pub(super) const TOTALS_TIME: Duration = Duration::from_mins(1);
 
 #[derive(clap::Args)]
@@ -183,7 +183,7 @@ enum Verb {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Why it should work now, for the audit log.
+        /// Reason for retrying the refunds, for the audit log.
         #[arg(long)]
         reason: Option<String>,
     },

@@ -8,7 +8,7 @@ use firstcome_terminal::client::{Client, print};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Cell as _, Format, cells, table_of};
 
-/// The other shop is asked for each SKU, at its own pace.
+/// A long timeout, because the node queries the other shop for each SKU, and that shop may be slow.
 const RESPONSE_TIME: Duration = Duration::from_secs(185);
 
 /// Tests whether buyers of sale `id` can pay in the seller's external shop, and prints the

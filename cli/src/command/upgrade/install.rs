@@ -148,7 +148,7 @@ impl<'a> Host<'a> {
             require_way_back(&release_of(&old_program))?;
         }
 
-        // A node that is down is no loss to the shop, and may need the new release.
+        // If the node is down, restarting it cannot harm the shop, and the new release may be what fixes it.
         let shop = self.client.get(op::get_installation()).await.ok();
         let own = shop.as_ref().and_then(|all| all.members.iter().find(|it| it.name == all.node));
         let mut to_drain = None;
@@ -277,7 +277,8 @@ impl<'a> Host<'a> {
             return Ok("The earlier program and unit are back, and the node is ready.".to_owned());
         };
         if unit::exit_code(self.name).map(Exit::of_code) == Some(Exit::Identity) {
-            // The upgrade was finalized without this command seeing it, and the old program has refused the data.
+            // The upgrade was finalized meanwhile, so the old program refuses the
+            // data. Switch back to the new one.
             self.switch_to(Path::new(program::OWN), &self.unit)?;
             return Ok(STAYS_FINALIZED.to_owned());
         }

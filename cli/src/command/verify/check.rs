@@ -16,12 +16,12 @@ use super::outcome::Finding;
 use super::outcome::{Outcome, Reported};
 use super::report::{Check, Placed, Report, Verdict};
 
-/// What the user brings, for all lines of a sale.
+/// The receipts, saved copies and keys that the user supplies, for all waitlists of a sale.
 pub(super) struct Evidence {
     pub(super) receipts: Vec<Receipt>,
     pub(super) earlier: Vec<Document>,
     pub(super) earlier_outcomes: Vec<Outcome>,
-    /// Of a chain that they trust besides quicknet.
+    /// The public key of a beacon chain that the user trusts in addition to quicknet.
     pub(super) beacon_key: Option<Vec<u8>>,
 }
 
@@ -196,7 +196,7 @@ fn unchanged(earlier: &Document, now: &Document) -> Finding {
         (false, false) => false,
     };
     let count = format!("the number of entries (from {} to {})", earlier.entries, now.entries);
-    // A draw that is put off says so, and gets the later round of the same chain.
+    // A postponed draw lists its earlier opening, and uses a later round of the same beacon chain.
     let is_put_off = earlier.root.is_none()
         && earlier.opens_at < now.opens_at
         && now.earlier_openings.contains(&earlier.opens_at);

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 /// What a shop says about the draw of one line.
 pub(super) struct Document {
-    /// As it came.
+    /// The original JSON, as received.
     pub(super) json: Value,
     pub(super) sale: SaleId,
     pub(super) state: DrawState,
@@ -23,9 +23,9 @@ pub(super) struct Document {
     pub(super) announced: Announced,
     /// The root and its signature, from the freeze on.
     pub(super) root: Option<(Hash, [u8; 64])>,
-    /// Once it is drawn.
+    /// The randomness, once the draw has been made.
     pub(super) randomness: Option<Hash>,
-    /// Once it is drawn with a beacon.
+    /// The beacon's signature, once a draw that uses a beacon has been made.
     pub(super) beacon_signature: Option<[u8; 48]>,
 }
 
@@ -36,7 +36,7 @@ pub(super) enum Announced {
     Local { commitment: Hash },
 }
 
-/// What a buyer got for entering.
+/// The signed receipt that a buyer got for entering the draw.
 pub(super) struct Receipt {
     pub(super) entry: WaitlistEntryId,
     pub(super) sale: SaleId,

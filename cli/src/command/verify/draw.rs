@@ -49,7 +49,7 @@ pub(super) struct Args {
     /// Keep the draw, its list and its outcome in this directory, to check them without the shop.
     #[arg(long, value_name = "DIR")]
     save: Option<PathBuf>,
-    /// Write the whole order as CSV, if it verifies.
+    /// Write all places of the draw to this CSV file, if the draw verifies.
     #[arg(long, value_name = "FILE")]
     order: Option<PathBuf>,
     /// Fail unless the shop has signed an outcome without any intervention.
@@ -81,7 +81,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
         let sales: Vec<_> = saved.iter().map(|document| document.sale).collect();
         require_among(&documents, &sales, &format!("--earlier {}", path.display()))?;
     }
-    // Before the lists, which take longer and may fail: the signed root is what a witness needs.
+    // Save the documents first: the lists are slow and may fail, and the signed root is the main evidence.
     if let Some(directory) = &args.save {
         files::save_documents(directory, &documents)?;
     }

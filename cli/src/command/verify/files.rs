@@ -26,7 +26,7 @@ const PLACES: &str = "places.csv";
 /// Without this marker, a copy that lacks its outcome means that the shop published none.
 const INCOMPLETE: &str = "incomplete.txt";
 const PLACES_HEAD: &str = "place,quantity,fate";
-/// A line of that file in UTF-16, with room for quotes.
+/// The maximum size of a line of the places file, allowing for UTF-16 and quotes.
 const PLACE_BYTES_MAX: usize = 80;
 const JSON_BYTES_MAX: usize = 1 << 20;
 /// Of a list that has to be decoded in one piece: 5 million leaves in UTF-16.

@@ -9,7 +9,7 @@ pub(super) const LEAVES_MAX: usize = 20_000_000;
 /// A leaf in hex, with room for blanks and its line end.
 const LINE_BYTES_MAX: usize = 80;
 
-/// Reads one leaf per line from parts that may end anywhere.
+/// Parses one leaf per line from chunks of input that may end in the middle of a line.
 pub(super) struct Reader {
     leaves: Vec<Hash>,
     line: Vec<u8>,

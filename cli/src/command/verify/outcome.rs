@@ -14,12 +14,12 @@ use serde_json::Value;
 
 use super::document::Document;
 
-/// A sentence on what holds, or on what does not.
+/// The result of one check, as a sentence: `Ok` if it passed, `Err` if it failed.
 pub(super) type Finding = Result<String, String>;
 
 /// What a shop says became of a draw.
 pub(super) struct Outcome {
-    /// As it came.
+    /// The original JSON, as received.
     pub(super) json: Value,
     pub(super) body: OutcomeBody,
     pub(super) places: Vec<PlaceBody>,
@@ -30,7 +30,7 @@ pub(super) type Reported = Result<Outcome, Missing>;
 
 /// Why a draw has no outcome to check. Each variant has a sentence for the user.
 pub(super) enum Missing {
-    /// The shop has published none.
+    /// The shop has not published an outcome.
     Absent(String),
     /// The shop may have one, but it could not be read. That is no evidence against the shop.
     Unread(String),

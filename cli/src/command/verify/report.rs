@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::outcome::{Finding, count, own_place};
 
-/// From best to worst.
+/// The result of verifying a draw. The variants are ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Verdict {
@@ -50,14 +50,14 @@ pub(super) struct Check {
     detail: String,
 }
 
-/// Where the entry of a receipt came.
+/// The place in the draw of the entry that a receipt names.
 #[derive(Serialize)]
 pub(super) struct Placed {
     pub(super) id: String,
     pub(super) index: u32,
     /// `None` unless its line is verified.
     pub(super) place: Option<u32>,
-    /// `None` without an outcome, and before its turn.
+    /// What became of the place; `None` if there is no outcome, or the place has not had its turn.
     pub(super) fate: Option<Fate>,
 }
 

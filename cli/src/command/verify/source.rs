@@ -28,7 +28,7 @@ const OUTCOME_ATTEMPTS: usize = 5;
 
 pub(super) enum Source {
     Shop(Box<Client>, SaleId),
-    /// Each document with its list.
+    /// Pairs of files: a draw document and its list of leaves.
     Files(Vec<(PathBuf, PathBuf)>),
 }
 
@@ -126,7 +126,8 @@ fn address(text: &str) -> Option<(Option<String>, SaleId)> {
     if shop.contains("://") {
         return Some((Some(shop.to_owned()), sale));
     }
-    // Browsers hide the scheme. A path that begins with a dot or a slash is a file that is missing.
+    // Accept a URL without a scheme, as browsers show it. Text starting
+    // with a dot or a slash is a file path.
     let is_host = shop.starts_with(char::is_alphanumeric) && shop.split('/').next()?.contains('.');
     is_host.then(|| (Some(format!("https://{shop}")), sale))
 }

@@ -82,7 +82,7 @@ fn schema(words: &[&str]) -> RefOr<Schema> {
 }
 
 words! {
-    /// Where an order is.
+    /// The status of an order.
     OrderStatus {
         PaymentPending "payment_pending", Paid "paid", Shipping "shipping", Delivered "delivered",
         ReturnRequested "return_requested", PaymentFailed "payment_failed", Expired "expired",
@@ -142,14 +142,14 @@ words! {
         DecideWithdrawal "decide_withdrawal", RejectCancellation "reject_cancellation", Reinstate "reinstate",
         Acknowledge "acknowledge"
     }
-    /// Where a payment is.
+    /// The status of a payment.
     PaymentStatus {
         Pending "pending", Confirming "confirming", Paid "paid", Failed "failed",
         Canceled "canceled", RefundPending "refund_pending", Refunded "refunded"
     }
     /// Whether money that was taken goes back.
     RefundStatus { None "none", Pending "pending", Done "done" }
-    /// How far a refund is.
+    /// The status of a refund.
     RefundProgress { Pending "pending", Succeeded "succeeded", Failed "failed" }
     /// How a dispute stands, for the shop.
     DisputeStatus { Open "open", Won "won", Lost "lost" }
@@ -175,11 +175,11 @@ words! {
     ExternalTotal { Exact "exact", PlusTax "plus_tax" }
     /// What the other shop says of an order.
     LinkState { Open "open", Paid "paid", Fulfilled "fulfilled", Closed "closed" }
-    /// What a provider is asked.
+    /// The kind of call to a payment provider.
     ProviderCall {
         Create "create", Confirm "confirm", Lookup "lookup", Void "void", Refund "refund"
     }
-    /// Where a sale is.
+    /// The state of a sale.
     SaleState {
         Scheduled "scheduled", Open "open", Closed "closed", SoldOut "sold_out", Paused "paused",
         Discontinued "discontinued"
@@ -190,9 +190,9 @@ words! {
     OpeningMode { FirstCome "first_come", Draw "draw" }
     /// Where the randomness of a draw comes from.
     DrawRandomness { Beacon "beacon", Local "local" }
-    /// Where a draw is.
+    /// The state of a draw.
     DrawState { Collecting "collecting", Frozen "frozen", Drawn "drawn" }
-    /// Where the sale of a draw's outcome is.
+    /// The state of the sale, as a draw's outcome reports it.
     OutcomeState { Serving "serving", Closed "closed", CalledOff "called_off" }
     /// Which term of a draw was changed.
     DrawChange {
@@ -256,7 +256,7 @@ words! {
     MasterKeyState { Known "known", Active "active", Retired "retired" }
     /// Whether a key of the cluster is in use.
     ClusterKeyState { Next "next", Active "active", Retiring "retiring" }
-    /// What is to be done.
+    /// The kind of an effect: a mail or a call to a payment provider.
     EffectKind { Mail "mail", Payment "payment" }
     /// What a mail is about, or what a provider is asked.
     EffectSubject {

@@ -21,7 +21,7 @@ pub enum AcmeReport {
     Issued(AcmeCertificate),
     /// It has failed.
     Failed {
-        /// Why.
+        /// Why the order failed.
         problem: String,
         /// Whether the authority no longer knows the account, so the next order needs a new one.
         drops_account: bool,

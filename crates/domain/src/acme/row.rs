@@ -6,7 +6,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Millis, Sealed};
 use crate::kernel::version::Versioned;
 
-/// The one row.
+/// The cluster's ACME state. The table has a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Acme {
     /// The account at the authority.

@@ -16,7 +16,7 @@ use crate::shop_name::row::ShopNames;
 const RETRY_MS: i64 = 15 * 60_000;
 /// The wait after an order whose leader reported no result.
 const TAKE_OVER_MS: i64 = 20_000;
-/// Both waits double each time, up to this.
+/// The upper limit for the exponential backoff of `RETRY_MS` and `TAKE_OVER_MS`.
 const WAIT_MAX_MS: i64 = 6 * 3_600_000;
 /// The most characters of a URL, a name or a thumbprint.
 const TEXT_CHARS_MAX: usize = 500;
@@ -50,7 +50,8 @@ impl Rule for AcmeReport {
                 field::text("/name", &certificate.name, TEXT_CHARS_MAX)?;
                 field::text("/directory", &certificate.directory, TEXT_CHARS_MAX)?;
                 field::credentials(&certificate.sealed)?;
-                // With a clock that is far ahead, every new certificate would be due at once.
+                // If the clock is far ahead, a new certificate is already due for
+                // renewal. Wait, to avoid a renewal loop.
                 let next_at = Some(certificate.renews_at()).filter(|at| now < *at);
                 row = Acme {
                     account: row.account,

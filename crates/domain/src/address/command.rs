@@ -37,7 +37,7 @@ pub struct AddressUpdate {
 pub struct AddressRemove {
     /// Which address.
     pub id: AddressId,
-    /// The version the customer saw, if they said.
+    /// The version that the customer last saw, if the request names one.
     pub if_version: Option<u64>,
 }
 

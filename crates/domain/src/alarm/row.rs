@@ -37,7 +37,7 @@ pub struct MailedAlarm {
     pub has_ended: bool,
 }
 
-/// The one row.
+/// The alarms that were mailed. The table has a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AlarmMails {
     /// One entry for each alarm and node, the oldest first.

@@ -61,7 +61,7 @@ fn create(draft: &mut Draft<'_>, command: &ApiKeyCreate) -> Result<Done, Refusal
         return Err(Refusal::IdInUse);
     }
     field::require(all_ids(draft.base()).len() < KEYS_MAX, "", "too_many")?;
-    // A key outlives a new password, so its owner must hear of it.
+    // An API key stays valid after a password change, so tell its owner that it was created.
     if owner.account.is_some() && draft.has(Feature::AccountEndings) {
         effect::notify(draft, owner.id, Notice::ApiKeyCreated(command.id));
     }

@@ -65,7 +65,7 @@ pub struct AddressExport {
 optional_fields! {
     /// The optional fields of an [`AddressExport`].
     pub struct AddressExportExtra {
-        /// Its orders, if it is made for labels.
+        /// The orders that the export covers, if it is made for shipping labels.
         #[since(Labels)]
         pub labels: Option<LabelScope>,
     }

@@ -6,7 +6,7 @@ use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::{Level, Versioned};
 
-/// The one row.
+/// The cluster's feature level. The table has a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FeatureLevel {
     /// Encodings and rules up to this level are in use.

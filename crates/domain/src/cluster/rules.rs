@@ -20,7 +20,7 @@ use crate::rule::Rule;
 use crate::settings::row::Settings;
 use crate::settings::row::SettingsExtra;
 
-/// Names of releases are short.
+/// The maximum length of a release name.
 const RELEASE_CHARS_MAX: usize = 64;
 
 impl Rule for FeatureLevelRaise {

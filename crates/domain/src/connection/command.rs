@@ -10,7 +10,7 @@ use crate::kernel::version::Versioned;
 /// `PATCH /v1/cluster/connections/{name}`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ConnectionSet {
-    /// Which one.
+    /// The service that the connection is for.
     pub service: Service,
     /// The version that the new settings were made from; 0 if there was none.
     pub if_version: u64,
@@ -25,7 +25,7 @@ pub struct ConnectionSet {
 /// `DELETE /v1/cluster/connections/{name}`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ConnectionRemove {
-    /// Which one.
+    /// The service that the connection is for.
     pub service: Service,
     /// As in [`ConnectionSet`].
     pub told: Vec<UserId>,

@@ -72,7 +72,7 @@ impl Service {
 /// How the cluster reaches one service.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Connection {
-    /// Which one.
+    /// The service that this connection is for.
     pub service: Service,
     /// Its settings and secrets.
     pub sealed: Sealed,

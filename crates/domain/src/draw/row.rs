@@ -43,7 +43,7 @@ pub struct Draw {
     pub entries: u32,
     /// The Merkle root, from the opening on.
     pub root: Option<Hash>,
-    /// What decided the order.
+    /// The random value that decided the order of the entries.
     pub randomness: Option<Hash>,
     /// The signature of the beacon's round. The randomness is its hash.
     pub beacon_signature: Option<Vec<u8>>,
@@ -124,7 +124,7 @@ pub struct DrawLeaf {
     pub leaf: Hash,
     /// Whose leaf it is.
     pub entry: WaitlistEntryId,
-    /// The full subtrees that end with it, from height 1 up.
+    /// The hashes of the complete Merkle subtrees whose last leaf is this one, from height 1 up.
     pub subtrees: Vec<Hash>,
 }
 

@@ -7,7 +7,7 @@ use super::tree::Hash;
 use crate::kernel::id::SaleId;
 
 const ROUNDS: u8 = 90;
-/// Positions that one hash has a bit for.
+/// The number of positions that one 256-bit hash covers, at one bit each.
 const BLOCK: u32 = 256;
 
 /// Computes a draw's shuffle seed by hashing the sale's id, the Merkle root of its entries and the

@@ -83,7 +83,7 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
             let statement = order.extra.withdrawals.get(usize::from(position));
             position > 0 && statement.is_none_or(|it| it.refund == 0)
         }
-        // Money has moved.
+        // These mails report a movement of money, so they are not capped.
         OrderNotice::Refund(_)
         | OrderNotice::RefundFailed(_)
         | OrderNotice::LateTransfer(_)

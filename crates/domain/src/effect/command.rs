@@ -24,7 +24,7 @@ pub enum Attempt {
     },
     /// It will never succeed.
     Failed {
-        /// Why.
+        /// Why it failed.
         code: String,
     },
     /// Like `Done`, for a mail that has left at this instant. From level 4 on.

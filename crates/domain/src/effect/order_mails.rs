@@ -34,7 +34,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
     let gone: Vec<_> =
         draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
-    // An archived order drops out of its sequence, in which other mails may be waiting.
+    // Archiving an order removes it from its chain of reinstatements, whose
+    // other orders may have waiting mails.
     let archived = draft.deleted::<Order>();
     let neighbors = archived.flat_map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
     let neighbors: Vec<_> = neighbors.flatten().collect();

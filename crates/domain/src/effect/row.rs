@@ -78,9 +78,9 @@ pub enum Mail {
     },
     /// To a user, at the address of their account when it is sent.
     Notice {
-        /// Who.
+        /// The recipient.
         user: UserId,
-        /// What.
+        /// What the user is told.
         notice: Notice,
     },
 }
@@ -101,16 +101,16 @@ pub enum Notice {
     },
     /// Their order changed status.
     Order {
-        /// Which one.
+        /// The order.
         order: OrderId,
         /// Its new status.
         status: Status,
     },
     /// Something else happened to their order. From level 2 on.
     OrderChanged {
-        /// Which one.
+        /// The order.
         order: OrderId,
-        /// What.
+        /// What happened to the order.
         change: OrderNotice,
     },
     /// Their second factor was set up or removed, or got new recovery codes. From level 2 on.
@@ -207,7 +207,7 @@ pub enum OrderNotice {
     TransferReversed,
     /// Their request to cancel it has reached staff. From level 6 on.
     CancellationRequested,
-    /// Staff rejected that request. From level 6 on.
+    /// Staff rejected their request to cancel the order. From level 6 on.
     CancellationRejected,
     /// Their authorised payment in the other shop has failed, so they must pay again. From level 6 on.
     AuthorizationFailed,

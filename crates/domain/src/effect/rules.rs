@@ -26,7 +26,7 @@ const GIVE_UP_AFTER_MS: i64 = 24 * HOUR;
 const WAIT_MAX_MS: i64 = 24 * HOUR;
 /// How long a failed effect is shown.
 const FAILED_LIFE_MS: i64 = 7 * 24 * HOUR;
-/// Characters of a code.
+/// The maximum length of a failure code.
 const CODE_CHARS_MAX: usize = 64;
 
 const HOUR: i64 = 60 * 60 * 1000;
@@ -83,7 +83,7 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
         // changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
-    // From the payment on, the other shop writes to the buyer.
+    // Once an external order is paid, the other shop sends the buyer's mails.
     let is_elsewhere = order.is_external() && order.paid_at().is_some();
     if is_notifiable && !is_elsewhere {
         notify_about(draft, order, Notice::Order { order: order.id, status });

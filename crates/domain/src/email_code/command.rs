@@ -11,7 +11,7 @@ use crate::kernel::version::Versioned;
 /// whether the address has an account, and the response does not reveal it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCodeRequest {
-    /// What for.
+    /// What the code is for.
     pub purpose: CodePurpose,
     /// Which address.
     pub email: EmailIndex,

@@ -21,7 +21,7 @@ pub struct IssuedCodes {
     pub email: EmailIndex,
     /// Oldest first. The next request removes those that are no longer valid.
     pub codes: Vec<IssuedCode>,
-    /// The requests for this very address.
+    /// The counter of code requests for this exact spelling of the address.
     pub sends: Sends,
     /// Version and stamps.
     pub row: RowStamp,

@@ -17,7 +17,7 @@ use crate::user::find::by_email;
 use crate::user::row::User;
 use crate::view::{RowSource, View as _};
 
-/// A code is not sent with less time than this to type it.
+/// A code's mail is not sent if less than this time is left to type the code.
 const TIME_TO_TYPE_MS: i64 = 60 * 1000;
 
 /// Issues a verification code and queues its mail, or refuses if the address is rate limited. For a
@@ -44,7 +44,7 @@ pub(crate) fn request_for(
     let sends = Sends::next(request.before.as_deref().map(EmailCode::sends), draft.now());
     let is_fresh = draft.get::<Effect>(command.effect).is_none();
     let lasts = draft.has(Feature::LastingCodes);
-    // The refusal is the same for everybody, but strangers must not keep an account's owner out.
+    // Issue the code despite the refusal, so that strangers cannot lock the owner out by using up the limit.
     if lasts && sends.is_err() && is_fresh && request.is_sign_in_of_account() {
         request.issue(draft, false);
     }
@@ -97,7 +97,7 @@ pub(crate) fn share_with_other_devices(
     let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
     let counter = counter.map_or_else(|| EmailCode::blank(purpose, mailbox), Arc::unwrap_or_clone);
     draft.put(counter.with_sends(of_mailbox));
-    // This copy does not name the mail, so the wrong tries of strangers cannot cancel that.
+    // The copy has no link to the mail, so wrong guesses by strangers cannot cancel the mail.
     let copy = IssuedCode { mac, attempts: 0, expires_at: now.plus(CODE_LIFE_MS), mail: None };
     let earlier = before.iter().flat_map(|row| &row.codes).filter(|code| code.is_live(now));
     let codes = earlier.copied().chain([copy]).collect();
@@ -143,7 +143,8 @@ impl Request<'_> {
             CodePurpose::SignUp | CodePurpose::EmailChange => owner.is_none(),
             CodePurpose::SignIn | CodePurpose::SignInAgain => owner.is_none_or(User::takes_codes),
             CodePurpose::PasswordReset => owner.is_some_and(User::is_active),
-            // Every address gets one, so that the limits do not reveal which addresses have an account.
+            // Send a code to every address, so that the rate limits do not
+            // reveal which addresses have an account.
             CodePurpose::Withdrawal => true,
         }
     }
@@ -194,7 +195,7 @@ impl Request<'_> {
         }
         let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
         let expires_at = now.plus(CODE_LIFE_MAX_MS);
-        // A notice waits in place of the code, so that later requests get the same answers.
+        // If a notice is sent instead, store a dummy code, so that later requests get the same responses.
         let (mac, mail) = match (self.is_sent(), &self.owner, self.notice()) {
             (true, ..) => (command.mac, self.letter(expires_at.plus(-TIME_TO_TYPE_MS))),
             (false, Some(user), Some(notice)) => ([0; 32], Mail::Notice { user: user.id, notice }),

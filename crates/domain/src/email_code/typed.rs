@@ -9,7 +9,7 @@ use crate::outcome::Refusal;
 use crate::seeded::accounts as seeded;
 use crate::view::{RowSource, View as _};
 
-/// The MAC of what was typed, and the rows that may have it.
+/// The MAC of the code that a user typed, and the keys of the rows that may hold a matching code.
 #[derive(Clone, Copy, Debug)]
 pub struct TypedCode {
     /// The [`EmailCode`] that counts the requests. It has the code that was requested below level 4.

@@ -38,7 +38,7 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
         let order = longer.as_ref().unwrap_or(order);
         if let Some(end) = extension.end_of(order) {
             let mut order = until(order, end, Some(extension.stamp.revision));
-            // A short hold goes on, and the deadline after it moves too.
+            // The order stays a short hold, and its full payment deadline is extended too.
             order.extra.full_pay_by = order.extra.full_pay_by.map(|at| extension.applied_to(at));
             longer = Some(order);
         }

@@ -105,7 +105,8 @@ impl Rule for ImageRemove {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let image = *draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
-        // Neither the sweep nor the catch-up changes where a picture is used.
+        // Reading the base is safe, because neither the sweep nor the
+        // catch-up changes where a picture is used.
         if is_in_use(draft.base(), self.id) {
             return Err(Refusal::ImageInUse { product: shown_by(draft.base(), self.id) });
         }

@@ -7,14 +7,14 @@ use crate::kernel::version::Versioned;
 /// `POST /v1/cluster/invitations`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct InvitationCreate {
-    /// The public key that its holder will show.
+    /// The invitation's public key, which the joining host will present.
     pub key: [u8; 32],
 }
 
 /// A host has proved at the peer port that it holds an invitation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct InvitationRedeem {
-    /// The public key that it has shown.
+    /// The invitation's public key, which the joining host has presented.
     pub key: [u8; 32],
     /// See [`JoiningHost::id`](super::row::JoiningHost::id).
     #[serde(rename = "guest")]

@@ -15,7 +15,7 @@ use crate::rule::Rule;
 
 /// Beyond this many, a new invitation takes the place of the oldest.
 const INVITATIONS_MAX: usize = 32;
-/// A host name and a port.
+/// The maximum length of a peer address: a host name and a port.
 const ADDRESS_CHARS_MAX: usize = 260;
 
 impl Rule for InvitationCreate {

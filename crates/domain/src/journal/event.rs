@@ -303,7 +303,7 @@ pub enum OrderEvent {
     ReturnWithdrawn,
     /// These units were refunded, without canceling or returning the order.
     UnitsRefunded(Vec<EventLine>),
-    /// This new order takes its place.
+    /// The order was reinstated as the new order with this id.
     Reinstated(OrderId),
     /// The first units were exchanged for the second.
     Exchanged(EventLine, EventLine),
@@ -321,7 +321,7 @@ pub enum OrderEvent {
     DeliveryReported,
     /// The customer asked staff to cancel it while it is being packed. From level 6 on.
     CancellationRequested,
-    /// Staff rejected that request. From level 6 on.
+    /// Staff rejected the customer's request to cancel the order. From level 6 on.
     CancellationRejected,
 }
 

@@ -23,7 +23,7 @@ impl ReceiptScope {
 /// What a command carries when the client sent an idempotency key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReceiptKey {
-    /// Whose key, for which command.
+    /// Identifies the caller, the command and the idempotency key.
     pub scope: ReceiptScope,
     /// Keyed hash of the client's request; never of the command, whose ids differ on a retry.
     pub fingerprint: [u8; 32],

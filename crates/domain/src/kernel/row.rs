@@ -61,7 +61,7 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
 /// their number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LiveRows {
-    /// None.
+    /// No rows of the table.
     None,
     /// All rows of the table.
     All,
@@ -116,7 +116,7 @@ impl IndexRows {
     /// Adds a key to an index.
     pub fn add<I: Index>(&mut self, key: I::Key) {
         if self.0.is_empty() {
-            // Enough for an order.
+            // Reserve enough for the index rows of an order, to avoid reallocating.
             self.0.reserve(12);
         }
         self.0.push(IndexRow { table: I::TABLE, key: Key::of(&key) });

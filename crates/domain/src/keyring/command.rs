@@ -81,9 +81,9 @@ pub const REKEYED_MAX: usize = 64;
 /// A user's key-dependent values, recomputed with the new keys.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RekeyedUser {
-    /// Who.
+    /// The user.
     pub user: UserId,
-    /// The version of the row that it was made from.
+    /// The version of the user's row that the new values were computed from.
     pub if_version: u64,
     /// The same data key, wrapped by the active version of the master key.
     pub data_key: Sealed,
@@ -102,7 +102,7 @@ impl Versioned for MasterVersionRetire {}
 /// `POST /v1/admin/key-copy-checks`. The node that took the request has compared the copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyCopyConfirm {
-    /// The version that the copy has.
+    /// The master key version that the checked copy contains.
     pub version: u32,
 }
 

@@ -113,7 +113,7 @@ impl Purpose {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),
             Self::RefreshToken => Some(session_ms),
             Self::EmailCode => Some(code_ms),
-            // The proof of an address is looked up by this hash too.
+            // E-mail proofs are also looked up by this hash, so keep the key for their lifetime too.
             Self::EmailIndex => Some(code_ms.saturating_add(PROOF_LIFE_MS)),
             Self::RequestFingerprint | Self::AuditReason | Self::WebhookSecret => None,
         }
@@ -169,7 +169,7 @@ pub struct KeyringEntry {
     pub until: Option<Millis>,
 }
 
-/// The one row.
+/// The cluster's keyring. The table has a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Keyring {
     /// The master key versions, sorted by number.

@@ -73,7 +73,7 @@ impl Labels {
     /// filters, or differ only by an earlier `due_by`. If the list overflows, its two oldest
     /// entries merge into one that covers all orders.
     pub(super) fn add(&mut self, now: Millis, scope: &LabelScope) {
-        // The same filters on a later day match all that they did before.
+        // An export with the same filters and a later `due_by` covers all orders of the earlier one.
         let is_covered = |old: &LabelScope| {
             old.due_by.is_some() == scope.due_by.is_some()
                 && old.due_by <= scope.due_by

@@ -16,7 +16,7 @@ use crate::settings::row::SettingsExtra;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
-/// The longest wait for the winners.
+/// The longest that this mailing waits for the draw's winners to commit or pay.
 const WAIT_MAX_MS: i64 = 2 * 3_600_000;
 /// The content of the mailing while the draw is still giving out its units.
 const SERVING: Content = Content::NotDrawn { is_served: false };

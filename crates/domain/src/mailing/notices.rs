@@ -35,7 +35,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in if draft.has(Feature::Acts) { compared(draft) } else { changes(draft) } {
-        // A restore withdraws products and the reopening offers them again, which no buyer has seen.
+        // Skip the notice while the shop is on hold: no buyer sees that a restore
+        // withdraws products until the reopening.
         if content == Content::Offer && !ShopMode::of(draft.base()).runs_timers() {
             continue;
         }
@@ -137,7 +138,8 @@ fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
                 | Detail::Parcel
                 | Detail::Returnable
                 | Detail::CancelUntil => {
-                    // Of a closed sale only orders are left, which keep their terms.
+                    // A closed sale has only orders left, and they keep their terms,
+                    // so only an item change matters.
                     details.extend((!is_closed || detail == Detail::Item).then_some(detail));
                     Vec::from_iter(
                         (detail == Detail::CancelUntil && !is_worse)
@@ -250,7 +252,7 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     if let Some(last) = last.as_ref().filter(|it| {
         matches!(it.content, Content::Changed(_)) && !walk::waiting(draft.base()).is_empty()
     }) {
-        // Some of its mails may be unsent, and are dropped for this one's.
+        // The previous mailing's unsent mails will be dropped, so merge its content into this one.
         mailing = join(mailing, &Mailing { pools: Vec::new(), ..Mailing::clone(last) });
     }
     if let Some(last) = last.filter(|last| last.is_sending()) {
@@ -277,7 +279,8 @@ fn line_mails(draft: &mut Draft<'_>) {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
     let added = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_none());
-    // A program that asks for no reservation has its own pages, and gets no mail that it does not expect.
+    // Confirm a plain waitlist entry only if it asks for a reservation. Other clients
+    // have their own pages, and expect no mail.
     let confirmed = added.filter_map(|(_, it)| match it.lot {
         Some(_) => Some((Content::Entered, it.pool)),
         None => (draft.has_written::<ReservingEntry>(it.id) && draft.has(Feature::LineNews))

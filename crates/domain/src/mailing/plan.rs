@@ -88,7 +88,7 @@ pub(super) fn notice(
         earlier.extend((last.queued > 0).then_some(last.since.revision));
         earlier.drain(..earlier.len().saturating_sub(NOTICES_MAX));
     }
-    // Whoever booked before the oldest of these has had all their notices.
+    // Skip reminders booked before the oldest of these notices: their owners have had `NOTICES_MAX` already.
     let from = if earlier.len() == NOTICES_MAX { earlier.first().copied() } else { None };
     let mailing =
         Mailing::new(target, Content::Plan { details, earlier }, vec![target], draft.stamp());

@@ -23,7 +23,7 @@ pub enum Audience {
     Buyers,
     /// Customers on the waitlist.
     Line,
-    /// Both.
+    /// Both the buyers and the customers on the waitlist.
     All,
     /// Customers whose units a call-off took. From level 4 on.
     CalledOff,
@@ -218,7 +218,7 @@ pub enum Stage {
     Line,
     /// It drops its [`Recipient`] rows.
     Forget,
-    /// Nothing.
+    /// The mailing is finished.
     Done,
 }
 

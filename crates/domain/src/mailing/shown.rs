@@ -17,7 +17,7 @@ use crate::shop::row::ShippingRule;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
-/// An offer as it stands.
+/// The terms of an offer, as buyers currently see them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one offer")]
 pub(crate) struct Shown {

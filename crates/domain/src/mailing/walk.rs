@@ -170,7 +170,8 @@ impl Walk {
         let since = self.mailing.since.revision;
         let content = &self.mailing.content;
         let is_confirmation = matches!(content, Content::Entered | Content::Joined);
-        // These cover a single waitlist, draw or list of reminders, on which nobody is twice.
+        // These mailings cover one waitlist, draw or reminder list, where nobody
+        // appears twice, so skip deduplication.
         let may_repeat = !is_confirmation
             && !matches!(
                 content,
@@ -182,7 +183,7 @@ impl Walk {
             return true;
         }
         let Some(mails) = self.mails.checked_sub(1) else { return false };
-        // A buyer can leave a draw or a waitlist, and enter it again, any number of times.
+        // Cap confirmations, because a buyer can leave and re-enter a draw or waitlist any number of times.
         if is_confirmation && !cap::admit(draft, user, Cap::Counted) {
             return true;
         }

@@ -111,12 +111,12 @@ actions! {
     Acknowledge = "acknowledge",
 }
 
-/// Through which routes an order is read.
+/// Whether an order is read through the customer routes or the staff routes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Reader {
-    /// Those of its customer.
+    /// The routes of the order's customer.
     Buyer,
-    /// Those of staff.
+    /// The staff routes.
     Staff,
 }
 
@@ -159,7 +159,7 @@ fn try_out(
         return None;
     }
     let touches = action.touches();
-    // If timers remain to be run, the sender of a real command is asked to retry, and then succeeds.
+    // Ignore a backlog of timers: a real command would be retried, and then succeed.
     let _is_current = sweep::catch_up(&mut draft, actor, &touches);
     promotion::run(&mut draft);
     draft.act_as(actor);

@@ -67,7 +67,8 @@ impl Rule for OrderAddressSet {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
         if has_links && order.total == 0 && total > 0 && draft.has(Feature::ComparedStates) {
-            // A free order gets no link, and the old link could still take the shipping fee.
+            // Refuse to make the order free: it would get no new link, and the
+            // old one could still charge the fee.
             return Err(Refusal::PaymentInProgress);
         }
         if order.total == 0 && order.payment.deposit() > 0 {

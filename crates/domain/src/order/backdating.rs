@@ -20,7 +20,7 @@ pub(super) fn within_life(
 ) -> Result<Millis, Refusal> {
     let now = draft.now();
     field::require(at <= now.plus(SKEW_MAX_MS), pointer, "in_the_future")?;
-    // Staff may enter only a day, which then begins before an order of the same day.
+    // Allow a day of slack: staff may enter only a date, whose midnight is before an order of that day.
     field::require(order.ticket.now <= at.plus(DAY_MS), pointer, "before_the_order")?;
     Ok(at.clamp(order.ticket.now.min(now), now))
 }

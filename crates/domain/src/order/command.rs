@@ -66,7 +66,7 @@ pub struct OrderCreate {
     pub lines: Vec<RequestedLine>,
     /// Where it goes.
     pub address: Option<ShipTo>,
-    /// The total the buyer saw, if they said.
+    /// The total that the buyer saw, if the request includes it.
     pub expected_total: Option<Money>,
     /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,

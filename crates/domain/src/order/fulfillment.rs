@@ -149,7 +149,7 @@ fn correct_shipment(
     mut order: Order,
     command: &OrderShip,
 ) -> Result<Done, Refusal> {
-    // A parcel that left although its order was canceled is recorded, and shown to staff again.
+    // A canceled order with a label may have been shipped anyway. Record that, and show it to staff again.
     let has_slipped = order.status == Status::Canceled && order.extra.had_label;
     if !(order.status.is_sold() || has_slipped)
         || (command.tracking_no.is_none() && command.carrier.is_none())

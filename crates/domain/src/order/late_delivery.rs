@@ -46,7 +46,7 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
     arrived.extra.is_assumed = false;
     arrived.due_at = stay_ms(draft, &arrived).map(|span_ms| at.plus(span_ms));
     period::apply(draft, &mut arrived);
-    // The timer may have assumed a later arrival, or the shop may have shortened its window since.
+    // Never shorten the promised deadline, which may rest on a later assumed arrival or a longer window.
     let stage = order.stage();
     let promised = if stage.status == Status::Shipping { None } else { stage.due_at };
     if arrived.due_at < promised {

@@ -242,7 +242,7 @@ pub(super) fn enter(
     });
     let mut is_silent = false;
     if let Some(line) = unpaid_turn(&order, from) {
-        // The buyer has heard nothing of such a turn, unless they went on with it.
+        // Send no mail if the buyer was never told of this reservation and did not commit to it.
         is_silent = order.is_uncommitted() && turns::are_used_up(draft, line, order.customer);
         turns::note_unpaid(draft, line, order.customer);
     }

@@ -9,7 +9,7 @@ use crate::kernel::id::{ALPHABET, OrderId};
 use crate::order_archive::row::ArchivedByTicket;
 use crate::view::{RowSource, View as _};
 
-/// More than the orders that one log entry makes.
+/// An upper bound on the number of orders that one log entry creates.
 const PER_TICKET_MAX: usize = 256;
 /// The lengths of a text that can be a mistyped order number.
 const TYPED_CHARS: RangeInclusive<usize> = 5..=16;

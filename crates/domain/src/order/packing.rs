@@ -92,7 +92,8 @@ impl Rule for SlipPrint {
             return Err(Refusal::WrongStatus { status: order.status });
         }
         field::require(self.even_if_packed || !is_packed(draft, &order), "/order", "being_packed")?;
-        // Slips were not counted below this level. A mark that no export explains stands for one.
+        // Earlier feature levels did not count slips, so a packing mark
+        // without an export counts as one slip.
         let was_marked = order.extra.packed_at.is_some() && order.extra.exported_at.is_none();
         order.extra.slips = order.extra.slips.max(was_marked.into()).saturating_add(1);
         keep_mark(draft, &mut order);

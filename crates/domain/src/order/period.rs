@@ -54,7 +54,8 @@ pub(super) fn end(
     let window_ms = promised_ms.max(timer_ms);
     let zone = draft.get::<Shop>(()).and_then(|it| it.profile.time_zone.clone());
     let offsets = draft.get::<ZoneOffsets>(()).filter(|it| Some(&it.zone) == zone.as_ref());
-    // For a moment after a change of the zone, its offsets are not stored yet. The buyer gets the benefit.
+    // Just after a change of time zone, its offsets are not stored yet, so
+    // assume the latest possible deadline.
     let unknown_ms = if zone.is_some() { WESTERNMOST_MS } else { 0 };
     let offset_at = |at| offsets.as_ref().map_or(unknown_ms, |it| it.offset_ms(at));
     end_of_last_day(arrived_at, window_ms, offset_at).max(arrived_at.plus(window_ms))
@@ -79,6 +80,7 @@ fn end_of_last_day(
     };
     let local_midnight = Millis::new(last_day.saturating_add(days).saturating_mul(DAY_MS));
     let in_utc = |near: Millis| local_midnight.plus(offset_at(near).saturating_neg());
-    // The first result is at most an hour off, which is near enough to find the right offset.
+    // Convert twice: the first result is at most an hour off, which is
+    // close enough to find the right offset.
     in_utc(in_utc(local_midnight))
 }

@@ -71,7 +71,7 @@ impl Rule for OrderReenter {
         let mut terms = create::price_with_shipping(draft, command, &wanted, address.as_ref())?;
         for (sale, _) in sales.clone() {
             require_could_sell(draft, sale)?;
-            // No code is needed. If staff know the buyer's, it is used up again.
+            // Re-entry needs no access code, but if staff supply the buyer's code, it counts as used again.
             if let shown @ Some(_) = command.pass.access_code {
                 let code = uses::require(draft, sale, customer, shown)?;
                 terms.access_code = terms.access_code.or(code);

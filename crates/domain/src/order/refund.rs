@@ -63,7 +63,7 @@ pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
         let lines = order.lines.iter().enumerate();
         let mut lines = lines.filter(|(_, line)| PoolId::Product(line.product) == target);
         let (position, _) = lines.next()?;
-        // A product stands for a line only if no other line has it.
+        // A product id identifies a line only if exactly one line has that product.
         if lines.next().is_some() {
             return None;
         }

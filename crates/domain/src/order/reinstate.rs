@@ -202,7 +202,8 @@ pub(crate) fn place_again(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
-        // Money commits a buyer only while the order has it: staff may yet reverse a transfer that moves here.
+        // A transfer that moves here can still be reversed, so only an explicit
+        // commitment makes the order binding.
         start: if ended.extra.is_reservation && ended.extra.committed_at.is_none() {
             Start::Reserved
         } else {

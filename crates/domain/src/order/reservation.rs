@@ -32,7 +32,7 @@ use crate::wishlist::rules as wishlist;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Reserve<C> {
-    /// That command.
+    /// The wrapped command that places the order or joins the waitlist.
     pub command: C,
     /// Its optional fields.
     #[serde(skip)]
@@ -75,7 +75,7 @@ impl<C> Reserve<C> {
 pub struct OrderCommit {
     /// Which order.
     pub id: OrderId,
-    /// The total the buyer saw, if they said.
+    /// The total that the buyer saw, if the request includes it.
     pub expected_total: Option<Money>,
 }
 

@@ -593,7 +593,8 @@ impl Order {
             && self.paid_at().is_none()
             && self.payment.captures.is_empty()
             && self.payment.deposit() == 0
-            // Reinstating takes away the money that may have made the order binding.
+            // A reinstatement moves the money to the new order, so check
+            // `bound` for an earlier binding payment.
             && (self.extra.reinstated_as.is_none() || self.extra.bound.is_none())
     }
 

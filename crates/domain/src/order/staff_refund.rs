@@ -49,7 +49,8 @@ impl Rule for OrderRefund {
             surplus = order.payment.unmarked_surplus();
         }
         if is_money_only && self.amount.is_some() && self.amount == surplus {
-            // Programs of release 0.4.0 refund a surplus themselves. It is already owed, so nothing is added.
+            // Clients written for release 0.4.0 request the refund of a surplus.
+            // It is already owed, so add nothing.
             order.payment.extra.surplus = None;
             order.payment.extra.is_surplus_known = knows_level_5;
             return Ok(done(draft.put(order)));

@@ -90,7 +90,7 @@ fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
     let keeps_own = draft.has(Feature::NextDrop);
     let days = parcel.filter_map(|line| {
-        // A line that was exchanged into general stock has left the sale that gave it its day.
+        // A line exchanged into general stock is no longer in its sale, so use the line's own `ships_from`.
         let has_left = line.extra.is_from_exchange && matches!(line.pool, PoolId::Product(_));
         let own = if has_left && keeps_own { line.extra.ships_from } else { None };
         current_ships_from(draft, line.pool).max(own)

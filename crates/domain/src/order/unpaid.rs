@@ -83,7 +83,7 @@ pub(crate) fn may_be_refilled(view: &dyn RowSource, pool: PoolId, now: Millis) -
     }
     let held = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let held = view.scan::<HoldsDue>(held, (pool, now, OrderId::new(u128::MAX)), 1);
-    // A return that is due gives its units back too. The index does not say when it is due.
+    // Returns free units too. The index has no due time, so assume that any requested return is due.
     let status = Status::ReturnRequested;
     let first = (pool, status, REVISIONS.0, OrderId::new(0));
     let last = (pool, status, REVISIONS.1, OrderId::new(u128::MAX));

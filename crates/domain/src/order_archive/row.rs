@@ -37,7 +37,7 @@ impl fmt::Display for FileId {
 /// A file that every node should have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ArchiveFile {
-    /// Which one.
+    /// The file's number and checksum.
     pub id: FileId,
     /// Number of orders in it.
     pub orders: u64,

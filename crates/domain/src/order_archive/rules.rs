@@ -26,7 +26,7 @@ impl Rule for ArchiveCommit {
         let previous = draft.get::<ArchiveFile>(number.saturating_sub(1));
         let is_free = draft.get::<ArchiveFile>(number).is_none();
         field::require(is_free && (number == 1 || previous.is_some()), "/file", "invalid")?;
-        // The sweep writes neither finished orders nor the journal, so the base has them as they are.
+        // Reading the base is safe, because the sweep changes neither finished orders nor the journal.
         let Contents { orders, journal } = removable(draft.base(), self, draft.now())?;
 
         let mut file = ArchiveFile {

@@ -15,7 +15,7 @@ use crate::view::View as _;
 pub const LAST_START_MS: i64 = 25_000;
 /// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
-/// The pause before a new link, for each one that has failed.
+/// The delay before a new link is created, multiplied by the number of links that have failed.
 const NEW_LINK_MS: i64 = 10_000;
 
 /// Queues, replaces or removes the provider call in the outbox for each order that this decision

@@ -70,7 +70,8 @@ pub(crate) fn await_close(draft: &mut Draft<'_>, order: &Order) -> bool {
         (Phase::Closing, Some(effect)) => match effect::begun_at(draft, order.payment_id()) {
             Some(first_attempt) => first_attempt.plus(close_wait_ms(draft)),
             None if effect.attempts == 0 => draft.now().plus(BACKLOG_STEP_MS),
-            // The attempts have failed before anything was sent, as without a connection.
+            // Every attempt failed before a request was sent, for example
+            // because no connection is configured.
             None => return false,
         },
         _ => return false,
@@ -104,7 +105,7 @@ pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
         _ => None,
     };
     match end {
-        // It is not the buyer's fault that they have no link.
+        // Extend the hold: the buyer is still waiting for a link, through no fault of their own.
         Some(end) if draft.now() < end => {
             lazy::store(draft, lazy::until(&closing, end, order.extended));
         }

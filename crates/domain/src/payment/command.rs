@@ -58,7 +58,7 @@ pub enum Settlement {
     Declined {
         /// Which attempt. A report about any but the current attempt changes nothing.
         attempt: u32,
-        /// Why.
+        /// The code that says why the provider refused.
         code: String,
         /// Whether there is no point in another attempt.
         is_final: bool,
@@ -81,7 +81,7 @@ pub enum Settlement {
     Voided,
     /// The provider refunded a capture.
     Refunded {
-        /// Which one.
+        /// The provider's id for the capture.
         provider_ref: String,
     },
 }
@@ -155,7 +155,7 @@ pub struct TransferWaive {
 pub struct SaleRefundRetry {
     /// Which sale.
     pub id: SaleId,
-    /// Why it should work now.
+    /// The reason that staff gave for the retry.
     pub reason: Option<Sealed>,
 }
 
@@ -192,7 +192,7 @@ pub struct PaymentResolve {
     pub order: OrderId,
     /// What staff found.
     pub resolution: Resolution,
-    /// How they found out.
+    /// How staff established the outcome.
     pub reason: Sealed,
 }
 
@@ -215,9 +215,9 @@ pub enum ProviderReport {
     Unpayable(Unpayable),
     /// The provider refused to make a refund.
     RefundRefused {
-        /// Which one.
+        /// The refund that was refused.
         refund: RefundId,
-        /// Why.
+        /// The code that says why the provider refused.
         code: String,
     },
     /// Some of the payment's charges, with their refunds and disputes.
@@ -260,9 +260,9 @@ pub enum ProviderReport {
 pub struct PaymentReport {
     /// The payment's order.
     pub order: OrderId,
-    /// Who said it.
+    /// The provider that sent the report.
     pub provider: Provider,
-    /// What.
+    /// What the provider reported.
     pub report: ProviderReport,
 }
 
@@ -271,7 +271,7 @@ pub struct PaymentReport {
 pub struct RefundRetry {
     /// The payment's order.
     pub order: OrderId,
-    /// Why it should work now.
+    /// The reason that staff gave for the retry.
     pub reason: Sealed,
 }
 
@@ -280,7 +280,7 @@ pub struct RefundRetry {
 pub struct PaymentReview {
     /// The payment's order.
     pub order: OrderId,
-    /// What they found.
+    /// What staff found in their review.
     pub reason: Sealed,
 }
 

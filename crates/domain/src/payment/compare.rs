@@ -47,7 +47,7 @@ pub(super) fn apply(
         return Ok(put_if_changed(draft, order));
     }
     if let Some(total) = link.url.as_ref().and(link.seen.as_ref()).and_then(|it| it.total) {
-        // This is the first report after the offer, unless the total is recorded already.
+        // Record the total that the link was offered with, unless an earlier report has already done so.
         let comparison = order.payment.extra.comparison.get_or_insert_default();
         comparison.offered_totals.entry(report.link).or_insert(total);
     }
@@ -131,7 +131,7 @@ pub(super) fn close_review(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order
     if let Some(external) = &mut order.payment.extra.external {
         external.read_again(draft.stamp().revision);
         if let Some(link) = disputed.and_then(|number| external.link_mut(number)) {
-            // Staff take the other total as the payment of this order.
+            // Staff accept the link's differing total as the payment for this order.
             link.phase = Phase::Releasing;
             return sell(draft, order);
         }
@@ -197,7 +197,7 @@ fn next_phase(
         (Phase::Moved, _) => Phase::Moved,
         // A sold order keeps its link. If that is no longer paid, staff decide in a review.
         (phase, _) if phase.pays() && order.status.is_sold() => Phase::Paid,
-        // It was refunded. Should it be paid or restored once more, it is flagged anew.
+        // The flagged link was refunded. If it is paid or restored again, it will be flagged again.
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
         // Staff have corrected the total there, or the rest of the money has arrived.
         (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
@@ -205,7 +205,8 @@ fn next_phase(
         {
             Phase::Releasing
         }
-        // Somebody has lifted our hold there, although no units are sold for it.
+        // Somebody lifted our hold in the other shop, although no units are
+        // sold for this link. Flag it again.
         (Phase::Flagged, LinkState::Paid) if link.state() == Some(LinkState::OnHold) => {
             Phase::Flagging
         }
@@ -225,7 +226,7 @@ fn next_phase(
         // The buyer has the bank details, and may have sent the money already.
         (Phase::Offered, LinkState::OnHold) => Phase::Offered,
         (_, LinkState::OnHold) if stays_open_for_transfer => Phase::Offered,
-        // It can be paid although it should not be, for example because its total was edited.
+        // The link is still payable but should not be, for example because its total was edited. Close it.
         (_, LinkState::Open | LinkState::OnHold) => Phase::Closing,
         // A payment that was under way may still come, so the link is read once more after a grace period.
         (Phase::Offered | Phase::Closing, LinkState::Closed) if link.url.is_some() => {
@@ -305,7 +306,7 @@ fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
     let pay_by = draft.now().plus(hold_ms);
     if was_ending || order.pay_by < Some(pay_by) {
         grace::hold_until(draft, order, pay_by);
-        // The other shop's mail with the bank details names no deadline.
+        // Tell the buyer the new deadline, because the other shop's mail with the bank details has none.
         notify_of_change(draft, order, OrderNotice::Extended);
     }
 }

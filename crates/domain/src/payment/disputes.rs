@@ -38,7 +38,7 @@ pub(super) fn record_all(
     for case in cases {
         record(draft, order, capture, case);
     }
-    // While the shop's key could not read disputes, one with the charge's id stood for them.
+    // Drop the placeholder, stored under the charge's id while the shop's API key could not read disputes.
     if cases.iter().any(|case| case.dispute.provider_ref != charge) {
         let extra = &mut order.payment.extra;
         extra.dispute_cases.retain(|(_, case)| case.dispute.provider_ref != charge);

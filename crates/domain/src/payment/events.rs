@@ -69,7 +69,7 @@ pub(super) fn publish_difference(draft: &mut Draft<'_>, order: &Order) {
             draft.publish(event_of(order, refund, what));
         }
     }
-    // What is left was taken out of the list, for example because its transfer was reversed.
+    // The remaining announced refunds no longer exist, for example because their transfer was reversed.
     for (refund, _) in announced.into_iter().filter(|(_, (amount, _))| *amount > 0) {
         let payment = order.payment_id();
         let what = PaymentEvent::RefundChanged;

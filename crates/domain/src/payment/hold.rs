@@ -13,7 +13,7 @@ use crate::order::row::Order;
 
 /// 15 minutes: Stripe's default limit serves over 20 000 buyers in that time.
 pub const ANSWER_WAIT_MS: i64 = 15 * 60 * 1_000;
-/// How far `pay_by` moves at once.
+/// The step by which `pay_by` is extended.
 const STEP_MS: i64 = 60 * 1_000;
 
 /// Returns until when an order holds its units while it awaits the provider's answer: its payment

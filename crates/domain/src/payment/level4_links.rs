@@ -69,7 +69,7 @@ fn follow(
     report: &LinkReport,
 ) -> Result<Effect, Refusal> {
     let LinkReport { link: number, call, ref seen, .. } = *report;
-    // Answers can overtake each other. One that is late counts only if it brings a link or money.
+    // Responses can arrive out of order. A stale one counts only if it reports a new link or a payment.
     let is_current = external.next_call() == Some((number, call));
     let is_right = external.accepts(order.total, seen.total) && report.url.is_some();
     let link = external.link_mut(number).ok_or_else(|| field::invalid("/link", "invalid"))?;
@@ -81,7 +81,8 @@ fn follow(
         return Ok(Effect::None);
     }
     link.news.take_if(|news| call == LinkCall::Read(*news));
-    // A deleted order keeps its number, and only a new link names the shop.
+    // Keep the known number if the order was deleted there, and keep the
+    // shop, which only a new link reports.
     let known = link.seen.take().unwrap_or_else(|| seen.clone());
     let shop = known.shop.clone().or_else(|| seen.shop.clone());
     link.seen = Some(ExternalOrderState {

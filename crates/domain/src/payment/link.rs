@@ -107,7 +107,7 @@ pub enum LinkCall {
     Close,
     /// Put it on hold, so that it is not shipped.
     Flag,
-    /// Read it, as this log entry requested.
+    /// Read the link's state. Holds the revision of the log entry that requested the read.
     Read(Revision),
     /// Read it once more after its closing.
     LastRead,
@@ -135,7 +135,7 @@ pub struct ExternalOrderState {
 /// A payment link: one order in the other shop, at which the buyer can pay.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct PaymentLink {
-    /// How far it is.
+    /// The link's current phase.
     pub phase: Phase,
     /// The last report.
     pub seen: Option<ExternalOrderState>,
@@ -182,7 +182,7 @@ impl PaymentLink {
 pub enum Ending {
     /// Its time ran out.
     Unpaid,
-    /// Its buyer.
+    /// The buyer cancels the order.
     ByCustomer {
         /// Whether its units go back into stock. Only staff can say no.
         restock: bool,

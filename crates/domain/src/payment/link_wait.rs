@@ -9,7 +9,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::{Order, Status};
 
-/// Every link takes a moment, which is not worth an event.
+/// Waits shorter than this are normal for any link, so they do not extend the deadline or publish an event.
 const NOTICED_MS: i64 = 1_000;
 /// The least by which a deadline moves while the buyer is still waiting.
 const STEP_MS: i64 = 60_000;

@@ -26,7 +26,8 @@ pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Orde
     let Some(old) = late.payment.extra.external.as_mut() else {
         return draft.put(order);
     };
-    // The other shop knows a link by its number, so the new order has as many.
+    // The other shop identifies a link by its number, so give the new order
+    // as many links, in the same positions.
     let mut links =
         vec![PaymentLink { phase: Phase::Moved, ..PaymentLink::default() }; old.links.len()];
     let mut pairs = old.links.iter_mut().zip(&mut links);
@@ -72,7 +73,7 @@ pub(super) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
         external.close();
         is_fulfilled = external.main().is_some_and(|it| it.state == LinkState::Fulfilled);
     }
-    // A confirmed order cannot be canceled, so one with another total waits for its review.
+    // A confirmed order cannot be canceled, so do not confirm one whose total differs until it is reviewed.
     is_fulfilled &= order.payment.extra.review != Some(Review::TotalDiffers);
     // Its sale was called off while the link was closing.
     for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {

@@ -26,7 +26,7 @@ pub struct Grace {
     pub attempts: BTreeMap<u32, LinkAttempt>,
     /// The start of the buyer's wait for a link, as far as it has not been given back.
     pub waiting_since: Option<Millis>,
-    /// How far waiting for links has moved the deadline.
+    /// The total time by which the deadline was extended while the buyer waited for links.
     pub given_back_ms: i64,
 }
 
@@ -439,7 +439,7 @@ impl Payment {
         if self.extra.is_surplus_known || self.extra.surplus.is_some() {
             return None;
         }
-        // The first capture paid the order, and the second holds what was too much.
+        // Capture 0 paid for the order, and capture 1 holds the surplus.
         let from_transfers = &self.extra.balance.as_ref()?.captures;
         if from_transfers.starts_with(&[0, 1]) && self.owed_of(1) > 0 {
             Some(self.owed_of(1))

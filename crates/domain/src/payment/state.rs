@@ -92,7 +92,8 @@ pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is
     adopt(order);
     let payment = &mut order.payment;
     let shortfall = payment.shortfall(0);
-    // A refund of units comes on top of what failed refunds owe. Any other refund retries them.
+    // A refund of units is added to the shortfall from failed refunds. Any
+    // other refund includes that shortfall.
     let more = if is_for_units { shortfall.saturating_add(amount) } else { shortfall.max(amount) };
     let kept = payment.uncovered(0).saturating_sub(more).max(0);
     payment.extra.granted = payment.amount_of(0).saturating_sub(kept);

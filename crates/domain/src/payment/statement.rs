@@ -44,7 +44,7 @@ pub struct StatementRecord {
     pub received_at: Millis,
     /// The line's payer and text.
     pub reference: Option<BuyerText>,
-    /// What the money is to do.
+    /// How the money is applied to the order.
     pub purpose: Purpose,
     /// Staff have confirmed that this is a further transfer, although one of this amount is recorded.
     pub is_repeat: bool,
@@ -66,7 +66,7 @@ pub enum Purpose {
         /// See [`SupplyExtra::from_other_sale`].
         from_other_sale: bool,
     },
-    /// It is owed back, because the order is paid or has ended.
+    /// The money must be refunded, because the order is already paid or has ended.
     PayBack,
 }
 
@@ -87,7 +87,7 @@ pub enum Obstacle {
     Unpaid,
     /// The order lacks its address, so its total is not final.
     NoAddress,
-    /// The order lacks another amount.
+    /// The line's amount differs from the amount that is still due on the order.
     AmountDiffers,
 }
 

@@ -14,7 +14,8 @@ pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
 /// that has over a day left for its bank transfer. Deletes the reminders of orders that are no
 /// longer unpaid.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
-    // A buyer who sends a part of the money for a reservation is asked for the rest without having committed.
+    // A partial transfer for a reservation also counts:
+    // the buyer is asked for the rest, even if uncommitted.
     let asked = draft.written::<Order>().filter(|(_, order)| {
         order.extra.is_transfer_asked
             || (order.extra.is_reservation && order.payment.extra.balance.is_some())

@@ -189,7 +189,7 @@ impl Rule for TransferRecord {
         let has_balances = draft.has(Feature::Balances);
         let pays = order.status == Status::PaymentPending;
         let is_the_rest = has_balances && self.amount == Some(deposit::open_waiver(&order));
-        // Nobody was asked for money for a free order.
+        // A free order accepts no late transfer, because its buyer was never asked to pay.
         if !pays && !is_the_rest && (!self.late || order.total == 0) {
             return Err(Refusal::OrderNotPayable { status: order.status });
         }

@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 /// Adds the mailbox hash to accounts that were created without it. Proposed by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailboxesFill {
-    /// Each user with the hash.
+    /// Each user's id and mailbox hash.
     pub users: Vec<(UserId, Digest)>,
 }
 

@@ -14,7 +14,7 @@ use crate::sale::row::Sale;
 use crate::user::row::{BlockedByMailbox, User};
 use crate::view::View as _;
 
-/// Rows of each kind that a closed sale drops in one step.
+/// The most rows of each kind that one step deletes after a sale has closed.
 const FORGOTTEN_MAX: usize = 32;
 
 /// A buyer, as the limits see them.

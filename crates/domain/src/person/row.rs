@@ -14,7 +14,7 @@ pub struct PersonUsage {
     pub sale: SaleId,
     /// The identity.
     pub identity: Digest,
-    /// Units in held or sold.
+    /// The units that this identity holds or has bought.
     pub used: u64,
     /// The account that last joined the waitlist of a sale with a draw.
     pub entrant: Option<UserId>,
@@ -27,7 +27,7 @@ pub struct PersonCharge {
     pub sale: SaleId,
     /// The order.
     pub order: OrderId,
-    /// One or two.
+    /// The one or two identities that the order's units were counted for.
     pub identities: Vec<Digest>,
 }
 

@@ -45,7 +45,7 @@ optional_fields! {
     pub struct ProductExtra {
         /// Buyers cannot return it.
         pub is_final_sale: bool,
-        /// For a pre-order: no timer ships it before this day.
+        /// For a pre-order: the first day on which a timer may ship it.
         pub ships_from: Option<Date>,
         /// Its stock keeping unit, unique among all products.
         pub sku: Option<String>,
@@ -67,7 +67,7 @@ optional_fields! {
         pub has_own_price: bool,
         /// For a variant: it stays discontinued when the parent is offered again.
         pub is_discontinued_alone: bool,
-        /// From then on, buyers cannot cancel a paid order.
+        /// The time from which buyers can no longer cancel a paid order.
         #[since(CancellationTerms)]
         pub cancel_until: Option<Millis>,
         /// For a variant: `images` are its own, and do not follow the parent's.

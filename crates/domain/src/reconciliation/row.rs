@@ -47,7 +47,7 @@ impl Difference {
 /// One difference.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Finding {
-    /// What it is.
+    /// The kind of difference.
     pub difference: Difference,
     /// The provider's id for the capture; 1..=200 characters.
     pub provider_ref: String,

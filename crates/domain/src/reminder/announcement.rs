@@ -37,11 +37,11 @@ const BATCH_MAX: usize = 128;
 /// What an announced sale does with the requests for its product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Service {
-    /// Each becomes a reminder.
+    /// Each request becomes a reminder.
     Remind,
     /// Each becomes a mail, because the sale opens too soon for a reminder.
     Mail,
-    /// They are deleted, because the sale is sold out or over.
+    /// The requests are deleted, because the sale is sold out or over.
     Drop,
     /// They are left for a later sale, because nobody could ever buy in this one without a code.
     Keep,

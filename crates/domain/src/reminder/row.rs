@@ -39,7 +39,7 @@ pub struct ReminderList {
     pub mail_until: Millis,
     /// Reminders that are booked and not canceled. The number stays after their rows are deleted.
     pub booked: u32,
-    /// How many of those `next_mail` has not reached.
+    /// The number of booked reminders that the `next_mail` cursor has not reached yet.
     pub pending: u32,
     /// The booking revision of the next reminder whose sessions must be extended to a new opening.
     pub next_sessions: Option<Revision>,

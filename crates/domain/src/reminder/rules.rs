@@ -90,7 +90,8 @@ pub(super) fn book(
         list.booked = list.booked.saturating_add(1);
         list.pending = list.pending.saturating_add(1);
         if booked.revision < list.next_mail {
-            // The mails have passed this place. They start again, and skip those who have had theirs.
+            // The mail cursor is already past this booking, so restart it.
+            // Buyers who were already mailed are skipped.
             list.next_mail = Revision::new(0);
             list.pending = list.booked;
         }

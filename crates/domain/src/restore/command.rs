@@ -43,7 +43,7 @@ pub struct CredentialsDrop {
 /// Records what the restored data is for, and forgets the alarms of the shop that it came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RestoreDeclare {
-    /// What the operator said.
+    /// The purpose that the operator declared for the restored data.
     pub purpose: RestorePurpose,
 }
 
@@ -54,7 +54,7 @@ pub struct RestorePointSet(pub RestorePoint);
 /// Closes the shop, because the leader has found a later state of it in the bucket.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleDataReport {
-    /// What the bucket has, for the alarm.
+    /// A description of the later state found in the bucket, shown in the alarm.
     pub reason: String,
     /// If the data was set back, the last revision that it shares with the bucket.
     pub shared_until: Option<Revision>,

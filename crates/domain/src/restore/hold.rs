@@ -22,7 +22,7 @@ pub enum ShopMode {
     Open,
     /// The data was restored, and no operator has reopened the shop. It has this feature level.
     Restored(Level),
-    /// A later state of the shop exists.
+    /// The shop is closed, because its bucket has a later state than this data.
     Stale,
 }
 

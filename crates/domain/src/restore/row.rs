@@ -36,7 +36,7 @@ impl Row for Restored {
 pub enum RestorePurpose {
     /// It is the real shop, so its admins are told of alarms even while it is on hold.
     RealShop,
-    /// It is a copy that must call nobody.
+    /// The data is a copy for a rehearsal, and must not call any external service.
     Rehearsal,
     /// The operator did not say. It behaves as a copy, and becomes the real shop when it is reopened.
     Unstated,
@@ -86,7 +86,7 @@ impl Row for RestorePoint {
 /// The shop is closed, because its bucket has a later state. A restore or a recovery deletes the row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleData {
-    /// What the bucket has, for the alarm.
+    /// A description of the later state found in the bucket, shown in the alarm.
     pub reason: String,
     /// The log time at which the shop closed.
     pub since: Millis,

@@ -25,7 +25,7 @@ use crate::shop_name::row::ShopNames;
 use crate::waitlist::promotion;
 use crate::waitlist::reentry;
 
-/// The longest text about what the bucket has.
+/// The maximum length of a [`StaleDataReport`]'s reason, in characters.
 const REASON_CHARS_MAX: usize = 500;
 
 impl Rule for EffectsHold {
@@ -68,7 +68,8 @@ impl Rule for CredentialsDrop {
             draft.put(Acme { account: None, is_paused: !self.keeps_connections, ..(*row).clone() });
         }
         if let Some(row) = draft.get::<ShopNames>(()) {
-            // What the lost hosts could reach says nothing about the new ones.
+            // Discard the probe results, because they came from the lost hosts and may not hold for
+            // the new ones.
             draft.put(ShopNames { reached: Vec::new(), fault: None, ..(*row).clone() });
         }
         if self.keeps_connections {

@@ -85,7 +85,8 @@ impl Booking {
                 }
             }
         }
-        // Any other change of the tax, as when a waived rest arrives after all, goes with the transfer.
+        // Book any remaining change in tax on the transfer, for example when a waived amount
+        // arrives after all.
         let booked: Vec<_> = all.iter().chain(&others).map(|it| it.taxed.clone()).collect();
         if let Some(transfer) = all.first_mut() {
             transfer.add(&order.kept_by_rate(), 1);

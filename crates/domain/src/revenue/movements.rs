@@ -142,7 +142,8 @@ impl Transaction {
         let refunds = refunds::listed(order);
         let mut all = Vec::new();
         for (capture, _) in (0u32..).zip(&order.payment.captures) {
-            // Money that did not pay for the order got its refund when it came.
+            // A capture that did not pay for the order was refunded on arrival, so the refund's
+            // time dates it.
             let refunded_at =
                 refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
             // Only the first capture has paid the order.

@@ -27,7 +27,7 @@ pub struct Transaction {
     pub amount: i64,
     /// The tax that the amount includes, with the same sign.
     pub tax: i64,
-    /// The currency of both.
+    /// The currency of `amount` and `tax`.
     pub currency: Currency,
     /// The country whose tax it is.
     pub tax_country: Option<CountryCode>,
@@ -39,7 +39,7 @@ pub struct Transaction {
     pub refund: Option<RefundId>,
 }
 
-/// What a transaction is.
+/// The kind of a transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TransactionKind {
     /// Money was received.

@@ -144,7 +144,7 @@ pub struct SaleAllot {
 pub struct SalePause {
     /// Which sale.
     pub id: SaleId,
-    /// The version the editor saw, if they said.
+    /// The version that the editor saw, if the request includes one.
     pub if_version: Option<u64>,
 }
 
@@ -153,7 +153,7 @@ pub struct SalePause {
 pub struct SaleResume {
     /// Which sale.
     pub id: SaleId,
-    /// The version the editor saw, if they said.
+    /// The version that the editor saw, if the request includes one.
     pub if_version: Option<u64>,
 }
 
@@ -162,7 +162,7 @@ pub struct SaleResume {
 pub struct SaleClose {
     /// Which sale.
     pub id: SaleId,
-    /// The version the editor saw, if they said.
+    /// The version that the editor saw, if the request includes one.
     pub if_version: Option<u64>,
 }
 

@@ -319,7 +319,7 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
 
 /// Changes a sale. Once it is open, its opening is fixed, and so is its price unless it is paused.
 fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> {
-    // Admission is checked below, together with what the sale has already.
+    // The admission fields are validated below, after they are merged with the sale's current values.
     command.check().refuse_except(&["/admit", "/opening", "/waitlist"])?;
     let mut sale = load(draft, command.id)?;
     let corrects = draft.has(Feature::SaleCorrections);

@@ -14,7 +14,7 @@ use crate::kernel::version::Versioned;
 pub struct SecondFactorBegin {
     /// The actor.
     pub user: UserId,
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
     /// A new secret for the app.
     pub secret: Sealed,
@@ -38,9 +38,9 @@ pub struct SecondFactorConfirm {
 pub struct SecondFactorRenew {
     /// The actor.
     pub user: UserId,
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
-    /// What was typed.
+    /// The result of checking the code that the user typed.
     pub code: CheckedCode,
     /// The MACs of the codes that replace all others.
     pub recovery_codes: Vec<[u8; 32]>,
@@ -51,9 +51,9 @@ pub struct SecondFactorRenew {
 pub struct SecondFactorRemove {
     /// The actor.
     pub user: UserId,
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
-    /// What was typed.
+    /// The result of checking the code that the user typed.
     pub code: CheckedCode,
 }
 
@@ -67,7 +67,7 @@ pub struct SecondFactorReset {
 /// `firstcome backup restore`: reapplies changes made to a second factor after the restored point.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorRestore {
-    /// Whose it is.
+    /// The user whose second factor is restored.
     pub user: UserId,
     /// Its latest credentials; `None` if it was removed.
     pub credentials: Option<Credentials>,

@@ -31,7 +31,7 @@ pub enum CheckedCode {
     },
     /// The recovery code with this MAC.
     Recovery([u8; 32]),
-    /// Neither.
+    /// The code is neither a valid app code nor a recovery code.
     Wrong,
 }
 

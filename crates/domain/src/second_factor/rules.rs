@@ -121,13 +121,14 @@ impl Rule for SecondFactorReset {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        // Removing one's own takes the password and a code, so that a stolen session is not enough.
+        // Admins cannot reset their own factor:
+        // removing it needs the password and a code, so that a stolen session is not enough.
         if actor.user() == Some(self.user) {
             return Err(Refusal::PermissionDenied);
         }
         let (user, _) = with_account(draft, self.user)?;
         user.second_factor().ok_or(MISSING)?;
-        // The lost phone may be logged in.
+        // End the user's sessions, because the lost phone may still be logged in.
         end_issued(draft, &user, Change::SecondFactorReset);
         Ok(change(draft, &user, None))
     }

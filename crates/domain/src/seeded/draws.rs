@@ -54,7 +54,7 @@ pub(crate) fn late_lot(
     draft.put(DrawLeaf { sale, index, leaf, entry, subtrees });
     let count = draw.unreached.entry(quantity).or_default();
     *count = count.saturating_add(1);
-    // A longer list has another order, so the cursor starts over.
+    // Adding an entry changes the shuffled order, so the cursor starts over.
     draft.put(Draw { entries: index.saturating_add(1), cursor: 0, ..draw });
     Some(Lot { index, salt: [0; 32], passed_at: None })
 }

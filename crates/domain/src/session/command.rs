@@ -16,7 +16,7 @@ pub struct SessionOpen {
     pub id: SessionId,
     /// Who logs in.
     pub user: UserId,
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
     /// The number of the key that refresh tokens are made with.
     pub refresh_key: u32,
@@ -31,7 +31,7 @@ pub struct SessionOpen {
 pub struct SessionOpenWithCode {
     /// The login.
     pub open: SessionOpen,
-    /// What was typed.
+    /// The result of checking the code that the user typed.
     pub code: CheckedCode,
 }
 
@@ -49,7 +49,7 @@ pub struct SessionRotate {
 pub struct SessionClose {
     /// Which session.
     pub id: SessionId,
-    /// Whose it is.
+    /// The user who owns the session.
     pub user: UserId,
 }
 

@@ -28,7 +28,7 @@ const ISSUED_MAX: usize = 100;
 pub enum SessionKind {
     /// With a password or a sign-in code; renewed by its refresh token.
     Login,
-    /// By a shop's server, for one access token.
+    /// Issued to a shop's server, for a single access token.
     Issued,
 }
 
@@ -47,7 +47,7 @@ impl SessionKind {
 pub struct Session {
     /// Its id.
     pub id: SessionId,
-    /// Whose it is.
+    /// The user who owns the session.
     pub user: UserId,
     /// How it was opened.
     pub kind: SessionKind,

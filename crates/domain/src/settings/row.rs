@@ -71,7 +71,7 @@ pub struct Settings {
     pub row: RowStamp,
 }
 
-/// The values of level 1, which an absent row stands for.
+/// The level 1 defaults, which apply while no settings row is stored.
 impl Default for Settings {
     fn default() -> Self {
         Self {

@@ -106,9 +106,9 @@ optional_fields! {
         pub corners: Option<String>,
         /// A picture for the start page.
         pub cover: Option<ImageId>,
-        /// Each with its label and its URL.
+        /// The links in the page header, as `(label, URL)`.
         pub header_links: Vec<(String, String)>,
-        /// The same for the footer.
+        /// The links in the page footer, as `(label, URL)`.
         pub footer_links: Vec<(String, String)>,
     }
 }

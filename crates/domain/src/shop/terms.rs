@@ -6,7 +6,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Revision, Stamp};
 use crate::kernel::version::Versioned;
 
-/// One version. It never changes.
+/// One published version of the terms of sale. It never changes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Terms {
     /// Counts from 1.

@@ -121,7 +121,8 @@ impl ShopNames {
         let Some(other) = acme.certificate.as_ref().filter(|it| it.name != configured) else {
             return Self { all: vec![first], ..Self::default() };
         };
-        // The stored time is that of the other name's renewal, unless the new name was tried already.
+        // The stored due time is for renewing the old name's certificate, unless the new name was
+        // already tried.
         let is_untried = acme.failures == 0 && acme.unfinished == 0;
         let first = ListedName {
             next_at: if is_untried { Millis::default() } else { first.next_at },

@@ -11,7 +11,7 @@ const MINUTE_MS: i64 = 60_000;
 /// The minutes to wait after each failure in a row. That makes four orders in the first hour, and
 /// Let's Encrypt allows five failed validations an hour.
 const RETRY_MINUTES: [i64; 6] = [1, 10, 30, 60, 120, 240];
-/// The wait after further failures.
+/// The wait between attempts once `RETRY_MINUTES` is exhausted.
 const WAIT_MAX_MS: i64 = 360 * MINUTE_MS;
 /// The wait of a name without a valid certificate while the authority cannot be called.
 const RECONNECT_MS: i64 = 10_000;

@@ -56,7 +56,7 @@ optional_fields! {
 /// `POST /v1/auth/code-logins`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignIn {
-    /// What was typed.
+    /// The code that the user typed.
     pub code: SignInCode,
     /// Fresh id.
     pub session: SessionId,
@@ -79,7 +79,7 @@ pub struct SignIn {
 /// Re-authenticates a customer with a code sent to their own address, in place of a password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignInConfirm {
-    /// What was typed.
+    /// The code that the user typed.
     pub code: SignInCode,
 }
 

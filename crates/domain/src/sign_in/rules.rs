@@ -128,7 +128,7 @@ impl Rule for SignInConfirm {
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         let (owner, account) = users::with_account(draft, user(actor)?)?;
-        // Somebody who is signed in is on a known device.
+        // The user is already signed in, so the device counts as known.
         let code = self.code.typed_for(account.email_index).on_known_device();
         require_code(draft, code, Some(&owner))?;
         use_up(draft, code);

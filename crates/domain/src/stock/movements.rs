@@ -12,7 +12,7 @@ use crate::order::row::Line;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
 
-/// What a movement is about, besides its reason.
+/// The context of a stock movement, in addition to its reason.
 #[derive(Clone, Default)]
 pub(crate) struct Cause {
     /// The order that caused it.

@@ -177,7 +177,7 @@ pub struct Movement {
     pub to: UnitState,
     /// Units, at least 1.
     pub quantity: u64,
-    /// Why.
+    /// Why the units moved.
     pub reason: Reason,
 }
 
@@ -188,7 +188,7 @@ pub struct Usage {
     pub sale: SaleId,
     /// The customer.
     pub customer: UserId,
-    /// Units in held or sold (S5).
+    /// The units that this customer holds or has bought (S5).
     pub used: u64,
     /// The customer's `payment_pending` order on this sale, if there is one (D8).
     pub holding: Option<OrderId>,

@@ -6,10 +6,10 @@ use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 
-/// The one row.
+/// The state of the test clock, stored as a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TestClock {
-    /// Added to the clock of each node when it stamps.
+    /// The offset that each node adds to its clock when it stamps a log entry.
     pub ahead_ms: i64,
     /// Version and stamps.
     pub row: RowStamp,

@@ -29,11 +29,11 @@ pub struct LoginFailures {
     /// The address; `None` once a second address has failed in this slot. A correct password then
     /// clears nothing, so that nobody can clear the failures of others.
     pub email: Option<EmailIndex>,
-    /// How many.
+    /// The number of wrong passwords.
     pub count: u32,
     /// Until this instant, every password is refused.
     pub wait_until: Option<Millis>,
-    /// When they are forgotten.
+    /// The time at which these failures are forgotten.
     pub ends_at: Millis,
 }
 

@@ -17,7 +17,7 @@ use crate::kernel::version::Versioned;
 /// address, and is decided together with that command.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewCustomer {
-    /// Who.
+    /// The user's id.
     pub id: UserId,
     /// Their data key, under which the command's personal data is sealed.
     pub data_key: Sealed,
@@ -81,7 +81,7 @@ optional_fields! {
 /// `POST /v1/me/password`: the node has checked the current password.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PasswordChange {
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
     /// The hash of the new one.
     pub password: Sealed,
@@ -103,7 +103,7 @@ pub struct PasswordReset {
 /// `POST /v1/me/email-changes`: the node has checked the current password.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailChangeRequest {
-    /// The password that was checked.
+    /// The version of the password that was verified.
     pub password_version: u32,
     /// The new address.
     pub email: EmailIndex,
@@ -121,7 +121,7 @@ pub struct EmailChangeRequest {
 pub struct EmailChangeConfirm {
     /// The version of the user that `mac` and `letter` were made for.
     pub if_version: u64,
-    /// The MAC of what was typed.
+    /// The MAC of the code that the user typed.
     pub mac: [u8; 32],
     /// The hash of the new address.
     pub email_index: EmailIndex,
@@ -140,7 +140,7 @@ pub struct EmailChangeConfirm {
 /// `PATCH /v1/admin/users/{id}`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserManage {
-    /// Who.
+    /// The user's id.
     pub id: UserId,
     /// The version the editor saw; 0 for a user without a row.
     pub if_version: u64,
@@ -153,9 +153,9 @@ pub struct UserManage {
 /// `DELETE /v1/me`, `DELETE /v1/admin/users/{id}`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserErase {
-    /// Who.
+    /// The user's id.
     pub id: UserId,
-    /// The version the editor saw, if it is staff.
+    /// The version that the editor saw, if staff erase the user.
     pub if_version: Option<u64>,
 }
 

@@ -103,7 +103,7 @@ impl Rule for EmailChangeConfirm {
         }
         let mut extra = UserExtra { mailbox: Some(self.mailbox), ..user.extra.clone() };
         if draft.has(Feature::AccountEndings) {
-            // A code that was meant to create an account there must not open this one.
+            // A code that was sent to the new address for a sign-up must not give access to this account.
             for purpose in CodePurpose::OF_ACCESS {
                 email_code::end_all(draft, (purpose, email_index));
             }

@@ -21,7 +21,7 @@ const ADDRESS_REQUESTS_MAX: usize = 16;
 /// A change of an account.
 #[derive(Clone, Copy)]
 pub(crate) enum Change {
-    /// The owner sets a password, in this session.
+    /// The owner sets a new password, from the given session.
     NewPassword(Option<SessionId>),
     /// A password is set with a mailed link.
     Reset,
@@ -34,7 +34,7 @@ pub(crate) enum Change {
     Erasure,
 }
 
-/// Something that was issued before a change.
+/// A kind of session, code or mail that a change of the account can invalidate.
 #[derive(Clone, Copy)]
 enum Issued {
     /// All sessions, except one that sets a new password.
@@ -100,7 +100,7 @@ fn drop_mails(draft: &mut Draft<'_>, user: &User) {
     let last = (user.id, EffectId::new(u128::MAX));
     let stored = draft.base().scan::<MailsByUser>(first, last, MAILS_MAX);
     let mut mails: Vec<_> = stored.into_iter().map(|(_, id)| id).collect();
-    // Timers may have queued some in this very log entry.
+    // Include mails that timers have queued earlier in this same log entry.
     let new = draft.written::<Effect>().filter(|(_, mail)| mail.recipient() == Some(user.id));
     mails.extend(new.map(|(_, mail)| mail.id));
     mails.extend(&user.extra.former_address_mails);

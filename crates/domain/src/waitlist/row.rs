@@ -87,7 +87,7 @@ pub struct WaitlistEntry {
     pub id: WaitlistEntryId,
     /// What it waits for.
     pub pool: PoolId,
-    /// Whose it is.
+    /// The customer who owns the entry.
     pub customer: UserId,
     /// Units, 1..=100.
     pub quantity: u32,

@@ -186,7 +186,7 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
         return Err(Refusal::EntryRemoved);
     }
     let cap = draft.settings().waitlist_cap;
-    // A draw counts its leaves, which stay when their entries leave.
+    // For a draw, the cap counts leaves, which remain even after their entries are withdrawn.
     let taken = collecting.as_ref().map_or(pool.waiting, |draw| draw.entries);
     if taken >= cap && known.is_none() {
         return Err(Refusal::WaitlistFull { limit: cap });

@@ -9,7 +9,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::stock::row::PoolId;
 
-/// How many turns may end unpaid before that.
+/// How many of an account's turns may end unpaid before its turns become short and silent.
 const UNPAID_MAX: u8 = 3;
 
 fn count(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> u8 {

@@ -37,7 +37,7 @@ pub struct WishlistOrder {
     pub id: OrderId,
     /// Where it goes.
     pub address: Option<ShipTo>,
-    /// The total the buyer saw, if they said.
+    /// The total that the buyer saw, if the request includes one.
     pub expected_total: Option<Money>,
     /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,

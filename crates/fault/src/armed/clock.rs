@@ -5,7 +5,7 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use super::locked;
 
-/// How wrong, and since when it drifts.
+/// A simulated clock error: a fixed offset, a drift rate, and when the drift began.
 #[derive(Clone, Copy)]
 struct Skew {
     offset_ms: i64,

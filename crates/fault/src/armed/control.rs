@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 use super::{armed_bugs, clock, disk, locked, points, seed, set_bug};
 use crate::{Bug, File, Point, Trigger};
 
-/// Where the socket is made.
+/// The environment variable that holds the path of the control socket.
 const SOCKET_VARIABLE: &str = "FIRSTCOME_FAULT_SOCKET";
-/// Longer requests are cut off: none of ours comes near.
+/// The size at which a request is truncated. Real requests are far shorter.
 const REQUEST_BYTES_MAX: u64 = 4096;
 
 pub(crate) type TriggerHandler = Box<dyn Fn() -> Result<(), String> + Send>;
 
-/// What a trigger does; the node says so when it starts.
+/// The handler of each trigger, registered by the node at startup.
 static HOOKS: Mutex<Vec<(Trigger, TriggerHandler)>> = Mutex::new(Vec::new());
 
 /// Registers the hook that runs when a test fires `trigger`, replacing any earlier one.
@@ -46,7 +46,7 @@ pub(crate) fn listen() -> Result<(), String> {
     })?;
     let spawned = std::thread::Builder::new().name("fault".into()).spawn(move || {
         for stream in listener.incoming().flatten() {
-            // A client that stays must not keep the next one waiting.
+            // One thread per client, so that a long-lived connection does not block the others.
             drop(std::thread::Builder::new().name("fault".into()).spawn(|| serve_client(stream)));
         }
     });
@@ -54,7 +54,7 @@ pub(crate) fn listen() -> Result<(), String> {
 }
 
 fn bind(path: &Path) -> io::Result<UnixListener> {
-    // What a killed process left behind; anything that is not a socket stays.
+    // Remove a stale socket left by a killed process, but never any other kind of file.
     if fs::symlink_metadata(path).is_ok_and(|found| found.file_type().is_socket()) {
         fs::remove_file(path)?;
     }
@@ -75,7 +75,7 @@ fn serve_client(stream: UnixStream) {
             Ok(0) | Err(_) => return,
         }
         let reply = handle_request(&line).unwrap_or_else(|error| json!({ "error": error }));
-        // In one write: what was asked for may end the process while it is answered.
+        // Reply in a single write, because the requested fault may end the process at any moment.
         if out.write_all(format!("{reply}\n").as_bytes()).is_err() {
             return;
         }

@@ -19,17 +19,17 @@ pub(super) enum Action {
     Slow(Duration),
 }
 
-/// As Linux numbers them.
+/// The Linux errno values.
 const EIO: i32 = 5;
 const ENOSPC: i32 = 28;
 
-/// What happens to which calls.
+/// Which disk calls get a fault, and which fault they get.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
     pub(super) action: Action,
     /// `None`: any file.
     pub(super) file: Option<File>,
-    /// Every so many calls one goes wrong.
+    /// The fault is injected into one call out of this many.
     pub(super) every: u64,
 }
 

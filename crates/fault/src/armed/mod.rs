@@ -21,14 +21,14 @@ pub(crate) use control::{TriggerHandler, listen, on_trigger};
 pub use disk::disk_call;
 pub(crate) use points::reach;
 
-/// Bugs to begin with, by name, with commas between.
+/// The environment variable that lists the bugs to arm at startup, separated by commas.
 pub(crate) const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
 /// Where all randomness of the volatile disk comes from; 0 if absent.
 const SEED_VARIABLE: &str = "FIRSTCOME_FAULT_SEED";
 
 /// Whether each bug is armed, in the order of `Bug::ALL`.
 static BUGS: OnceLock<Vec<AtomicBool>> = OnceLock::new();
-/// How often an armed bug was asked for.
+/// How often each bug was triggered while armed.
 static BUGS_FIRED: [AtomicU64; Bug::ALL.len()] = [const { AtomicU64::new(0) }; Bug::ALL.len()];
 
 /// Checks whether this deliberate bug is enabled, and if so counts it as fired.

@@ -11,7 +11,7 @@ use crate::Point;
 /// What happens at a point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Action {
-    /// The process ends as after any bug.
+    /// The thread panics, which ends the process as a real bug would.
     Panic,
     /// The thread waits.
     Sleep(Duration),
@@ -20,7 +20,7 @@ pub(super) enum Action {
 #[derive(Clone, Copy)]
 struct Plan {
     action: Action,
-    /// How often yet; `None`: every time.
+    /// How many more times the action runs; `None` for no limit.
     left: Option<u64>,
 }
 
@@ -30,7 +30,7 @@ struct Points {
     fired: BTreeMap<Point, u64>,
 }
 
-/// Whether any point is planned: one load on the way through.
+/// Whether any failpoint has a plan, so that the common case costs a single atomic load.
 static PLANNED: AtomicBool = AtomicBool::new(false);
 static POINTS: Mutex<Points> =
     Mutex::new(Points { plans: BTreeMap::new(), fired: BTreeMap::new() });

@@ -132,7 +132,7 @@ impl Price {
         among(WHOLE_IN_PRACTICE)
             || match (mark, self.style) {
                 (',', Style::Prefix) => among(COMMA_GROUPS) || among("CAD EUR"),
-                // `1,299 $` is French or German.
+                // `1,299 $` is French or German style, in which the comma is a decimal separator.
                 (',', Style::Suffix) => among(COMMA_GROUPS) && !among("AUD GBP NZD USD"),
                 (',', _) => among(COMMA_GROUPS),
                 // Programs write a decimal point in every country, and no symbol.

@@ -186,7 +186,7 @@ impl<'a> Rows<'a> {
 fn has_literal_quotes(text: &str) -> bool {
     let quotes = text.matches('"').count();
     if text.starts_with('"') {
-        // `"the "Moon" lamp"` may or may not be in quotes as a whole.
+        // A cell such as `"the "Moon" lamp"` is ambiguous: its outer quotes may be CSV quoting or text.
         return quotes.is_multiple_of(2) && !text.ends_with('"');
     }
     let is_inch = |pair: &&[u8]| matches!(pair, [b'0'..=b'9', b'"']);

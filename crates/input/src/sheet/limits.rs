@@ -2,7 +2,7 @@
 
 /// Size of a file. The caller checks it.
 pub const FILE_BYTES_MAX: usize = 10 << 20;
-/// Lines below the header that are not empty, right or wrong.
+/// The most non-empty lines below the header, whether valid or not.
 pub const LINES_MAX: usize = 50_000;
 /// All lines. Excel has this many rows, and sometimes saves the empty ones too.
 pub const ROWS_MAX: usize = 1 << 20;

@@ -13,7 +13,7 @@ use super::row::Kind;
 const EXACT_BELOW: f64 = 1e15;
 /// The day after 9999-12-31, as a spreadsheet counts.
 const DAYS_END: f64 = 2_958_466.0;
-/// Excel allows no longer format.
+/// The maximum length of a number format. Excel allows nothing longer.
 const FORMAT_BYTES_MAX: usize = 1024;
 
 /// Converts a workbook's number to cell text and its kind. Keeps the percent sign, currency or zero
@@ -101,7 +101,7 @@ fn split(format: &str) -> (String, String) {
             ';' => break,
             '"' => literal.extend(chars.by_ref().take_while(|c| *c != '"')),
             '\\' => literal.extend(chars.next()),
-            // Padding with the next character.
+            // `_` and `*` use the next character as padding, so skip it.
             '_' | '*' => {
                 chars.next();
             }

@@ -122,7 +122,7 @@ impl Fit {
         }
         let of = |name: &&'static str, cause| Fault { line, column: Some(*name), cause };
         let mut faults = Vec::new();
-        // A missing column may be among the unknown ones.
+        // If a column is missing, report the unknown titles too: one of them may be that column, misnamed.
         if !self.unknown.is_empty() && (!self.layout.ignores_others || !self.missing.is_empty()) {
             let unknown = quoted(&self.unknown);
             let cause = Cause::UnknownColumns { unknown, known: names(&self.layout) };

@@ -73,7 +73,7 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
         return false;
     }
     while let Some(piece) = pieces.next() {
-        // The last of the lines goes on after the quote.
+        // The last of the merged lines continues in the cells after the closing quote.
         let after = if pieces.peek().is_none() { cell.place + 1..row.width } else { 0..0 };
         let later = piece.split(separator).chain(after.map(text));
         let later: Vec<&str> = later.take(header.width).collect();

@@ -130,7 +130,7 @@ fn misplaced(
     if shift::has_merged_lines(row, header, separator) {
         return Some(Fault::of_line(row.number, Cause::UnclosedQuote));
     }
-    // A text that was cut at `, ` has pushed an empty cell out of the table.
+    // Detect a text that was split at an unquoted `, `, which pushes an empty cell past the last column.
     let spaced =
         row.cells.iter().filter(|it| it.kind == Kind::Bare && it.text.starts_with(' ')).count();
     let is_cut = row.width > width

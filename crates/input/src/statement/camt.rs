@@ -15,7 +15,7 @@ use crate::price;
 use crate::sheet::limits::LINES_MAX;
 use crate::sheet::{Cause, Fault};
 
-/// The schema nests about 12 elements.
+/// The deepest XML nesting that is accepted. The schema needs about 12 levels.
 const DEPTH_MAX: usize = 32;
 /// The lengths at which banks cut a text into pieces, even within a word.
 const PIECE_CHARS: [usize; 3] = [27, 35, 140];

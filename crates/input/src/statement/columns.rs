@@ -2,7 +2,7 @@
 
 use crate::sheet::{Column, Layout, Several};
 
-/// The day of booking comes before the value date.
+/// The date column. The booking date is preferred to the value date.
 #[rustfmt::skip]
 const DATE: Column = Column::new("date", &[
     "booking date", "posting date", "completed date", "date completed (UTC)", "transaction date",

@@ -18,7 +18,7 @@ pub use self::columns::LAYOUTS;
 pub use self::day::DateOrder;
 use crate::sheet::{Fault, Mapping, Outline};
 
-/// What a statement may leave open.
+/// Context for the details that a statement may omit or leave ambiguous.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// The currency of amounts that name none.

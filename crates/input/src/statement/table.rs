@@ -91,7 +91,7 @@ fn direction_columns(lines: &[Line]) -> BTreeSet<usize> {
         lines.iter().filter(|line| has_date(line) && line.filled("amount").is_some());
     let mut places =
         transactions.clone().map(of_line).reduce(|all, next| &all & &next).unwrap_or_default();
-    // A column of dashes alone is an empty one.
+    // A column that contains only dashes counts as empty.
     places.retain(|place| transactions.clone().any(|line| line.at(*place) != Some("-")));
     places
 }

@@ -122,7 +122,7 @@ fn fits(before: char, symbol: char, rest: &str) -> bool {
     if is_symbol(after) && !is_punctuation(symbol) && !is_punctuation(after) {
         return symbol == after && "€£•".contains(symbol);
     }
-    // An accented letter and a symbol alone are one character of a Korean or Chinese code page.
+    // A symbol with a lone accented letter is probably a misread double-byte Korean or Chinese character.
     let is_lone_accent = !after.is_ascii() && is_letter(after) && rest.len() == after.len_utf8();
     match symbol {
         _ if is_lone_accent => is_punctuation(symbol),

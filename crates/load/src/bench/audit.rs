@@ -26,7 +26,7 @@ pub(super) struct Audit {
     pub(super) violations: Vec<String>,
 }
 
-/// What the load knows of its orders.
+/// The order counts as the load generator saw them.
 #[derive(Clone, Copy)]
 pub(super) struct Orders {
     pub(super) acknowledged: u64,

@@ -94,7 +94,7 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
             }
         }
     };
-    // Connections that are left after either way to end have a request without a response.
+    // A connection that is still running after this wait has a request without a response.
     drop(tokio::time::timeout(planned + TAIL, all).await);
     bar.finish_and_clear();
     let unfinished = tasks.len() as u64;
@@ -118,7 +118,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
     let Some(address) = load.addresses.get(at % load.addresses.len().max(1)) else { return };
     let Some(body) = load.bodies.get(at % load.bodies.len().max(1)) else { return };
     let post = Post::new(address, &load.path, body);
-    // Each real buyer's address takes the place of the one in the body; ids have one length.
+    // Locate the address id in the body, to overwrite it with each real buyer's.
+    // All ids have the same length.
     let address_behind = body.find(AddressId::PREFIX).map(|at| body.len() - at);
     let mut request = Vec::new();
     let mut key = Vec::new();

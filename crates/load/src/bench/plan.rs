@@ -14,7 +14,7 @@ pub enum Through {
     All,
 }
 
-/// What the clients beside the purchases do.
+/// The background load that other clients generate during the purchases.
 #[derive(Clone, Debug)]
 pub enum Beside {
     /// Read a path, in which `{sale}` stands for the first sale.
@@ -38,13 +38,13 @@ impl Beside {
 pub enum Abuse {
     /// Searches the whole catalogue for something that is not there.
     Scan,
-    /// Asks for a revision that is far away.
+    /// Reads with a minimum revision far in the future, so that the node has to wait.
     Wait,
     /// Asks for long lists, and reads none of them.
     Mute,
     /// Sends a byte of a body now and then.
     SlowBody,
-    /// Orders what there is not, with a valid token.
+    /// Orders something that does not exist, with a valid token.
     Junk,
     /// Connects for every request.
     Reconnect,
@@ -69,7 +69,7 @@ impl Abuse {
 /// What to measure.
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub struct Plan {
-    /// Of the program, for the report.
+    /// The version of this program, for the report.
     pub version: &'static str,
     /// Nodes of a running cluster; empty to start a cluster.
     pub urls: Vec<String>,
@@ -103,9 +103,9 @@ pub struct Plan {
     pub pay_within: Duration,
     /// Products to create first.
     pub products: usize,
-    /// Connections per node beside the purchases.
+    /// Connections per node for the background load.
     pub readers: usize,
-    /// What they do; one round of purchases for each.
+    /// The kinds of background load. Each gets its own round of purchases.
     pub beside: Vec<Beside>,
     pub json: bool,
 }

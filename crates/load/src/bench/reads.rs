@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-/// What the readers were told.
+/// The responses that the readers received.
 #[derive(Default)]
 pub(super) struct Reads {
     /// Responses by status and code.

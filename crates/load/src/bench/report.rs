@@ -54,7 +54,7 @@ pub(super) fn print(
             "counted": wanted,
             "ceiling": ceiling.map(Measured::to_json),
             "ceiling_per_second": top,
-            // Of the first round.
+            // These figures are from the first round.
             "purchases": first.purchases.to_json(),
             "per_second": rate(first),
             "paid_per_second": paid(first),

@@ -14,13 +14,13 @@ use crate::local_cluster::LocalCluster;
 /// What one round measured.
 pub(super) struct Round {
     pub(super) purchases: Measured,
-    /// What others did meanwhile.
+    /// The results of the background load during the round.
     pub(super) beside: Option<Others>,
     /// Elections during the round: 0 if the leader stayed.
     pub(super) elections: u64,
 }
 
-/// Clients beside the purchases.
+/// The results of the clients that generate background load.
 pub(super) struct Others {
     pub(super) what: Beside,
     pub(super) reads: Reads,

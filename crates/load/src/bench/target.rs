@@ -49,7 +49,7 @@ impl Target {
                 extra.push("--bench-routes");
             }
             if plan.real_buyers.is_some() {
-                // Their codes would still be written to files during the purchases.
+                // Turn mail off, or the buyers' codes would still be written to files during the purchases.
                 extra.push("--set=mail.transport=none");
             }
             if plan.entrants.is_some() {

@@ -15,7 +15,7 @@ use super::plan::Plan;
 const TOKENS_PER_SECOND: u64 = 30_000;
 /// About 250 bytes each, so 125 MB at most.
 const TOKENS_MAX: u64 = 500_000;
-/// A draw knows how many it needs, and may take 250 MB.
+/// The token limit for a draw, whose number of entrants is known in advance: 250 MB at most.
 const ENTRANT_TOKENS_MAX: u64 = 1_000_000;
 /// Longer than any run.
 pub(super) const TOKEN_SECONDS: u64 = 6 * 3600;

@@ -27,7 +27,7 @@ pub(super) struct Drops {
     pub(super) jackets: SaleBody,
 }
 
-/// A product, and what its sale has of it.
+/// A demo product, with the settings of its sale.
 struct Item<'a> {
     name: &'a str,
     description: &'a str,

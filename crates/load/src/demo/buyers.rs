@@ -63,7 +63,7 @@ async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
             }
             return settle(&sale, at, &order, deadline).await;
         }
-        // A unit may have come back before they were in line.
+        // Retry the purchase if the buyer could not join the waitlist: a unit may have come back meanwhile.
         if !sale.has_waitlist || wait_in_line(&sale, at, deadline).await {
             return;
         }
@@ -145,7 +145,8 @@ fn compare(
     let mut tally = sale.tally.borrow_mut();
     tally.clicked_twice += 1;
     let (Ok(first), Ok(second)) = (&one, &other) else { return one };
-    // A refusal from a read decides nothing. If a unit came back meanwhile, the other one got it.
+    // An early refusal is only a read and stores no receipt, so the duplicate request may still get
+    // a unit that came back.
     let is_early = |response: &Response| response.parse().is_some_and(|it: ProblemBody| it.early);
     if sale.has_waitlist && (is_early(first) || is_early(second)) {
         return if is_early(first) { other } else { one };

@@ -20,7 +20,7 @@ use crate::local_cluster::LocalCluster;
 
 /// How long an order may stay unpaid (the setting `pay_within_seconds`).
 const PAY_WITHIN_SECONDS: u64 = 900;
-/// Time for the buyers that got a unit at once to pay for it.
+/// How long the buyers who got a unit without waiting have to pay for it.
 const PAYING_LIMIT: Duration = Duration::from_mins(1);
 /// Each round leaves a part of the orders unpaid, so that few rounds are enough.
 const ROUNDS_MAX: u64 = 80;

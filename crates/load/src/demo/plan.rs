@@ -51,7 +51,7 @@ impl Plan {
 
     /// What a buyer does with an order. Each hundred buyers have their share of every kind, mixed.
     pub(super) fn intent(&self, buyer: usize) -> Intent {
-        // 37 and 100 have no common factor, so each place occurs once in a hundred.
+        // 37 and 100 are coprime, so each value from 0 to 99 occurs once per hundred buyers.
         let place = buyer * 37 % 100;
         if place < self.failures {
             Intent::BeDeclined

@@ -98,7 +98,7 @@ impl Display {
             for bar in [&bars.sold, &bars.held, &bars.available, &bars.line] {
                 bar.abandon();
             }
-            // The cursor is still behind the last bar.
+            // The cursor is still at the end of the last bar, so start a new line.
             output::note("");
         }
     }

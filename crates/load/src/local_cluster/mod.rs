@@ -42,7 +42,7 @@ const POLL_PAUSE: Duration = Duration::from_millis(25);
 /// Below the kernel's range for outgoing connections, so that none of them can take a node's port
 /// while the node is down.
 const PORTS: std::ops::Range<u16> = 15_000..32_000;
-/// How often a start tries other ports.
+/// How many times a failed start is retried with other ports.
 const START_RETRIES: u8 = 2;
 
 /// As in the example `cluster.toml`.
@@ -276,7 +276,7 @@ impl LocalCluster {
         Ok(ended)
     }
 
-    /// The memory of the node that has most, in MiB.
+    /// The highest memory use of any node, in MiB.
     pub(crate) fn memory_mib(&self) -> Option<u64> {
         self.nodes.iter().filter_map(|node| node.memory_mib("VmRSS:")).max()
     }
@@ -520,7 +520,7 @@ fn require_free(port: u16) -> Result<(), ExitError> {
 /// Finds free ports.
 fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     let mut found = Vec::new();
-    // Kept bound until all are found, so that none is found twice.
+    // Keep each port bound until all are found, so that none is picked twice.
     let mut held = Vec::new();
     for _ in 0..1000 {
         if found.len() == count {

@@ -47,7 +47,7 @@ pub(super) enum Cause {
 /// The provider or the mail server, as the nodes used it.
 struct Service<'a> {
     name: &'static str,
-    /// What one call is called: `call`.
+    /// The word for one request to this service in the report, such as "call".
     call: &'static str,
     /// The flag for its rate limit.
     flag: &'static str,
@@ -170,7 +170,7 @@ impl Service<'_> {
                 format!("{name} refused {rate_limited} of {calls} {call}s for its rate limit.");
             return self.rate_limit(stage, refused);
         }
-        // Half a call more is no queue yet.
+        // A mean wait of up to 1.5 times the duration of a call does not count as queueing.
         if summary.wait_seconds.mean <= 1.5 * delay {
             return Finding {
                 stage,
@@ -182,7 +182,8 @@ impl Service<'_> {
                 setting: None,
             };
         }
-        // On a tie the first wins, and a setting is of no use beyond the other side's limit.
+        // The service's own limit comes first so that it wins a tie:
+        // raising our setting would not help then.
         let reached = self.at_its_limit(stage).into_iter().chain(self.at_our_limits(stage));
         let lowest = reached.min_by(|a, b| a.0.total_cmp(&b.0));
         lowest.map_or_else(|| machine(stage), |(_, finding)| finding)

@@ -21,7 +21,7 @@ const HEADERS: &str = "Host: localhost\r\nAccept-Language: en\r\nAccept-Encoding
                        Sec-Fetch-Site: same-origin\r\n";
 /// The pause before a retry, unless the page names one.
 const RETRY_SECONDS: u32 = 1;
-/// These wait for the provider, not for a node.
+/// Error codes that mean that the provider, not a node, causes the wait.
 const PROVIDER_CODES: [&str; 2] = ["provider_unavailable", "outcome_unknown"];
 
 /// What all browsers share.
@@ -29,7 +29,7 @@ pub(super) struct Site {
     pub(super) nodes: Nodes,
     /// Winners have their own connections, so they never queue behind losers in this process.
     for_winners: Nodes,
-    /// The files that this process has left for event streams.
+    /// The file descriptors that this process can still spend on event streams.
     pub(super) streams: Semaphore,
     pub(super) counts: Cell<Counts>,
     winners: RefCell<Log>,
@@ -43,10 +43,10 @@ pub(super) struct Counts {
     pub(super) repeated_clicks: usize,
 }
 
-/// How pages were served.
+/// The load times and retries of pages.
 #[derive(Clone, Default)]
 pub(super) struct Log {
-    /// The seconds of each page, with its files and retries.
+    /// The load time of each page in seconds, including its assets and retries.
     loads: Vec<f64>,
     /// Requests that had to be repeated, by reason.
     refusals: BTreeMap<String, usize>,
@@ -132,9 +132,9 @@ pub(super) struct Browser {
     pub(super) site: Rc<Site>,
     pub(super) number: usize,
     cookies: BTreeMap<String, String>,
-    /// The files that it has.
+    /// The assets that this browser has cached.
     cache: BTreeSet<String>,
-    /// Its pages, and the forms of its order.
+    /// The load times and retries of this browser's pages and order forms.
     pub(super) log: Log,
 }
 
@@ -158,7 +158,7 @@ impl Browser {
             }
         }
         if page.text.contains(" data-until=") {
-            // The script sets its clock beside the page, which does not wait for that.
+            // The page's script syncs its clock in the background, so this request is not retried.
             let clock = self.attempt(&op::get_time().local().target(), None).await;
             if let Some(reason) = refusal(&clock) {
                 *self.log.refusals.entry(reason).or_default() += 1;
@@ -197,7 +197,7 @@ impl Browser {
                 *self.log.refusals.entry(reason).or_default() += 1;
             }
             let page = page.unwrap_or_default();
-            // A form with a password comes back sealed.
+            // Retry with the form from the response, in which a password comes back sealed.
             form = Form::find(&page.text, "data-pending").or(form);
             let named = page.seconds("data-again").or_else(|| page.seconds("data-pending"));
             rest(named.unwrap_or(RETRY_SECONDS)).await;

@@ -45,7 +45,7 @@ pub(super) trait Way {
 
 /// An order that can be paid for.
 pub(super) struct Checkout {
-    /// Where its confirmation goes.
+    /// The path that the payment confirmation is sent to.
     pub(super) path: String,
     pub(super) amount: i64,
     pub(super) form: CheckoutBody,

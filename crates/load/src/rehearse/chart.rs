@@ -12,7 +12,7 @@ use super::timeline::{Stage, Summary};
 
 const STYLE: &str = include_str!("chart.css");
 
-/// The plot of one stage, in SVG units.
+/// The position and size of one stage's plot, in SVG units.
 const LEFT: f64 = 110.0;
 const WIDTH: f64 = 770.0;
 const HEIGHT: f64 = 52.0;
@@ -91,7 +91,7 @@ pub(super) fn page(report: &Report) -> String {
 fn flow(report: &Report) -> Markup {
     let stages = report.stages();
     let last = |stage: &Summary| {
-        // Buyers who gave up have no time of their own; none waited longer than this.
+        // Buyers who gave up have no completion time, so estimate it from the longest wait.
         let gave_up = stage.entered_at.first().map(|first| first + stage.wait_seconds.max);
         stage
             .done_at

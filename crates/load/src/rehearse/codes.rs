@@ -12,10 +12,10 @@ const PATIENCE_SECONDS: f64 = 60.0;
 /// A code that has waited this long is no longer sent.
 const LIFE_SECONDS: f64 = 2.0 * 3600.0;
 
-/// The wait of the last code, if all ask at once.
+/// How long the last e-mail code takes to arrive if all buyers request theirs at once.
 #[derive(Serialize)]
 pub(super) struct CodeWait {
-    /// As it was measured.
+    /// The longest wait that was measured in the rehearsal.
     last_wait_seconds: f64,
     crowd: usize,
     /// Worked out from the relay's speed and the nodes' settings.
@@ -34,7 +34,7 @@ impl CodeWait {
         let ours = f64::from(connections) / delay;
         let theirs = plan.mail.limit(1);
         let limit = ours.min(theirs.unwrap_or(f64::INFINITY));
-        // A relay without delay or limit is as fast as this machine was.
+        // If the relay has no delay and no rate limit, use the rate that was measured on this machine.
         let per_second = if limit.is_finite() { limit } else { stage.per_second };
         let crowd = plan.crowd;
         let last = stage.wait_seconds.max;

@@ -22,7 +22,7 @@ pub(super) struct Crowd {
     pub(super) confirming: Barrier,
     /// The buyers who were told that they have a unit.
     pub(super) winners: RefCell<Vec<Winner>>,
-    /// The buyers who have neither lost nor come to their end.
+    /// The number of buyers who have neither lost nor finished their last stage.
     pub(super) unfinished: Cell<usize>,
 }
 

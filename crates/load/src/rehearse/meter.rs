@@ -24,7 +24,7 @@ pub(super) struct Traffic {
 #[derive(Clone, Copy, Default, Serialize)]
 pub(super) struct Counts {
     pub(super) calls: usize,
-    /// Those among them that were refused for a rate limit.
+    /// The calls that were refused because of a rate limit.
     pub(super) rate_limited: usize,
     /// The most that were accepted within one second.
     pub(super) per_second_max: usize,

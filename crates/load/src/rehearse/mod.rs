@@ -105,7 +105,8 @@ pub async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow::Result
         _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
         _ = hangup.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
     };
-    // Written first, because a closed pipe ends the process; a failure does not cost the report.
+    // Write the chart first, because a closed stdout pipe ends the process.
+    // If that fails, still print the report.
     let written = chart.map(|file| {
         fs::write(file, chart::page(&report)).map_err(|error| unwritable(Exit::Io, file, error))
     });
@@ -295,7 +296,7 @@ async fn judge(
     let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
     let read = op::get_sale_stock(&crowd.sale.id).linearizable();
     let stocks = Stock::of_every_node(cluster, read, ADMIN_LIMIT).await?;
-    // The books are read after the orders, so they have the charge of every order that was paid.
+    // The provider's records are read after the orders, so they include the charge of every paid order.
     let evidence = Evidence {
         units: crowd.plan.units as u64,
         stages: crowd.timeline.summaries(),

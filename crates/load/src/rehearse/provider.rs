@@ -27,7 +27,7 @@ const WEBHOOK_CONNECTIONS: usize = 32;
 const WEBHOOK_LIMIT: Duration = Duration::from_mins(4);
 /// The provider has settled when nothing has happened for this long.
 const QUIET: Duration = Duration::from_millis(500);
-/// Pause between two checks for that.
+/// The pause between two checks of whether the provider has settled.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// What the provider knows when the rehearsal is over.

@@ -66,7 +66,7 @@ impl Report {
         &self.evidence.stages
     }
 
-    /// What was rehearsed.
+    /// Returns the report's title, which describes the rehearsed sale.
     pub(super) fn title(&self) -> String {
         let plan = &self.plan;
         let buyers = counted(plan.buyers, "buyer");

@@ -19,10 +19,10 @@ const POSTPONED: Duration = Duration::from_hours(24);
 /// minutes by which the time in a webhook of Stripe may be off.
 const ENTERING: Duration = Duration::from_mins(3);
 
-/// From the moment when all pages are open to the opening.
+/// The time between the last page loading and the sale opening.
 const COUNTDOWN: Duration = Duration::from_secs(1);
 
-/// A step that the first buyer who needs it takes for all.
+/// A step that runs once for all buyers, started by the first buyer who needs it.
 type Step = sync::OnceCell<Result<(), String>>;
 
 pub(super) struct Sale {
@@ -115,12 +115,12 @@ impl Sale {
 /// Runs `work` only for the first caller with this `step`. All callers wait for it and get its
 /// result.
 async fn once(step: &Step, work: impl AsyncFnOnce() -> anyhow::Result<()>) -> Result<(), String> {
-    // Boxed, so that each of the waiting buyers does not carry room for the work.
+    // Boxed, so that the task of every waiting buyer does not embed the future of `work`.
     let work = || async { Box::pin(work()).await.map_err(|error| format!("{error:#}")) };
     step.get_or_init(work).await.clone()
 }
 
-/// A moment that comes when all buyers are ready for it.
+/// A start signal that fires once all buyers are ready.
 pub(super) struct Start {
     ready: Barrier,
     at: OnceCell<Instant>,
@@ -135,7 +135,7 @@ impl Start {
     pub(super) async fn wait(&self, reaction: Duration) {
         self.ready.wait().await;
         let at = *self.at.get_or_init(Instant::now);
-        // Even a timer that is due would cost up to a millisecond.
+        // Skip the sleep if there is no delay, because even an expired timer costs up to a millisecond.
         if !reaction.is_zero() {
             sleep_until(at + reaction).await;
         }

@@ -44,13 +44,13 @@ impl NodeSettings {
         let mut config = Config::default();
         for assignment in assignments {
             let key = assignment.split('=').next().unwrap_or_default().trim();
-            // A misspelt key is better told by the settings, which suggest the right one.
+            // Let `Config::set` report an unknown key first, because its error suggests the right spelling.
             let exists = config.show().iter().any(|setting| setting.key == key);
             if !exists {
                 config.set(assignment)?;
             }
             if let Some(why) = refusal(key) {
-                // Without the value, which may be a secret.
+                // The message omits the value, which may be a secret.
                 return Err(ExitError::new(Exit::Usage, format!("--set {key}: {why}")));
             }
             config.set(assignment)?;

@@ -9,7 +9,7 @@ use super::timeline::rounded;
 /// The columns of [`Shares::row`].
 pub(super) const COLUMNS: [&str; 4] = ["OPENING", "TO SCRIPTS", "TO PEOPLE", "SCRIPTS' SHARE"];
 
-/// The units of one run.
+/// How the units of one run were split between scripts and people.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct Shares {
     opening: Opening,

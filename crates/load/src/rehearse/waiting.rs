@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 use super::browser::{Browser, Page, Site, rest};
 use crate::html::attribute;
 
-/// The longest interval of the shop's script.
+/// The longest polling interval of the storefront's script.
 const SECONDS_MAX: u32 = 45;
 
 /// A page that is open until this is dropped.

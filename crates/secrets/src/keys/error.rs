@@ -12,7 +12,7 @@ pub enum KeyError {
     Io {
         /// Which file.
         path: PathBuf,
-        /// Why not.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },

@@ -19,7 +19,7 @@ pub struct TokenKey {
     pub header: String,
     /// `kid` in that header.
     pub id: String,
-    /// Signs.
+    /// The key for signing.
     pub encoding: EncodingKey,
     /// Verifies. The JWT crate would prepare the key anew for each token.
     mac: Mac,

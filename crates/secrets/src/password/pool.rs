@@ -53,7 +53,7 @@ pub enum HashError {
 /// The result of a verification.
 #[derive(PartialEq, Eq, Debug)]
 pub struct Verified {
-    /// Whether it is the password.
+    /// Whether the password is correct.
     pub ok: bool,
     /// A new hash of the right password, if the old one was made with outdated parameters.
     pub rehashed: Option<String>,

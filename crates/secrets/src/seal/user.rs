@@ -45,7 +45,7 @@ impl AccountField {
 pub struct DataKey {
     pub(super) owner: String,
     pub(super) key: [u8; 32],
-    /// As the user's row holds it.
+    /// The key in the wrapped form that the user's row stores.
     pub wrapped: Sealed,
 }
 

@@ -37,7 +37,7 @@ fn fed(key: &Mac, (email, resets): (EmailIndex, u32)) -> Mac {
     for part in [b"device token".as_slice(), &email.0] {
         feed(&mut mac, part);
     }
-    // Without a reset, the token is the one that earlier releases made.
+    // The reset count is left out while it is 0, so that tokens from earlier releases stay valid.
     if resets > 0 {
         feed(&mut mac, &resets.to_be_bytes());
     }

@@ -99,7 +99,7 @@ impl<'t> RefreshToken<'t> {
             return None;
         }
         let number: u32 = generation.parse().ok()?;
-        // No sign and no zeros in front.
+        // Accept only the canonical form: no sign and no leading zeros.
         if number.to_string() != generation {
             return None;
         }

@@ -179,7 +179,8 @@ impl Client {
                 .filter(|it| it.r#type.is_some());
             let problem = problem
                 .map_or_else(|| format!("{host} responds with {status}"), |it| describe(&it));
-            // If short waits have not helped, the usual schedule applies, whose waits grow.
+            // Honour only a long `Retry-After`.
+            // Short waits have not helped, so fall back to the usual backoff.
             let cause = wait.filter(|it| *it > SHORT_WAIT).map_or(FailureCause::Refused, |it| {
                 FailureCause::RetryAfter(it.as_millis().try_into().unwrap_or(i64::MAX))
             });

@@ -132,7 +132,8 @@ impl Orders<'_> {
                 Err(error) => self.finish(name, Err(error)).await,
             };
         };
-        // A probe expects the answer that this node gives, so it must be that of the current account.
+        // Probes compare responses with this node's thumbprint, so wait until it matches the
+        // current account.
         if self.site.thumbprint().as_ref() != Some(&account.thumbprint) {
             return Progress::Waiting;
         }

@@ -60,12 +60,12 @@ pub struct AfterRestore {
     products: Next,
 }
 
-/// Where and when the data leaves its earlier history.
+/// The point at which the restored data branches off from its earlier history.
 #[derive(Clone, Copy, Debug)]
 pub struct Origin {
     /// The incarnation that the data came from.
     pub incarnation: u32,
-    /// The last revision of it that the data has.
+    /// The last revision of that incarnation that the data contains.
     pub revision: Revision,
     /// The wall clock's time now.
     pub now: Millis,
@@ -164,7 +164,7 @@ impl AfterRestore {
         let Origin { incarnation, revision, now, gives_up_the_rest } = self.origin;
         let ahead_ms = rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms);
         let lost_until = now.plus(ahead_ms).max(rows.applied().now);
-        // What a shop logged after it was set back is no part of the history in its bucket.
+        // Entries that were logged after the data was rolled back are not part of the history in the bucket.
         let shared_until = rows.get::<StaleData>(()).and_then(|it| it.shared_until);
         // A recovery continues the same shop, so a copy stays a copy.
         let stays_copy = source == RestoreSource::Survivor && is_rehearsal(rows);

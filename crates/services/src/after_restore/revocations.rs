@@ -140,7 +140,8 @@ impl Revocations {
     pub fn missing_in(&self, rows: &dyn RowSource) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);
-        // A shop's own users have no row before they order, so they are blocked without one.
+        // Users of a shop's own issuer have no row until they order, so a user without a row still
+        // needs blocking.
         let may_act = |id: &&UserId| user(id).is_none_or(|it| it.is_active());
         let is_higher = |(id, role): &(&UserId, &Role)| {
             user(id).is_some_and(|it| it.role.place() > role.place())

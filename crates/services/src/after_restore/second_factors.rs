@@ -11,7 +11,7 @@ use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, RowSource, UserId, View as _};
 
-/// The last state of each factor that a later action names.
+/// The latest state of each second factor that was changed after the restore point.
 #[derive(Debug, Default)]
 pub(super) struct SecondFactors(BTreeMap<UserId, State>);
 

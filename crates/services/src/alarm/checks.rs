@@ -487,7 +487,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: "backup_stale",
         cause: "No node has made a backup for twice `backup.every`, although none has reported a failure",
-        // Without a failure, the nodes may just have started, and be making a backup now.
+        // This check is for stale backups without a reported failure:
+        // the nodes may have just started, with a backup under way.
         test: Test::Cluster(|cluster, now| {
             if backup_failure(cluster).is_some() {
                 return None;
@@ -537,7 +538,8 @@ pub(super) const CHECKS: &[Check] = &[
         name: "cert_expiring",
         cause: "A certificate or an authority expires within 14 days",
         test: Test::Report(|report, now| {
-            // The cluster renews its own certificate, which may never last as long as the notice.
+            // Skip an ACME certificate until it has expired:
+            // it renews itself, and its lifetime may be shorter than the warning period.
             let all = report.tls.certificates.iter();
             let all = all.filter(|it| it.usage != CertificateUsage::Acme || it.expires_at < now);
             let first = all.min_by_key(|it| it.expires_at)?;

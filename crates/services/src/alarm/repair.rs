@@ -22,7 +22,8 @@ pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
     let check = CHECKS.iter().find(|it| it.name == DATA_DAMAGED).expect("it is in the table");
     loop {
         let finished = node.finished_repair();
-        // The mailer needs a moment to follow the connection in the rows that the node has just got.
+        // Give the mailer a moment to load its connection settings from the rows that the node has
+        // just received.
         tokio::time::sleep(PERIOD).await;
         let Some(reason) = finished else { continue };
         let detail = format!("it has repaired itself, after it found this: {reason}");

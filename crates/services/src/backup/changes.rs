@@ -19,7 +19,8 @@ pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result
 
 fn is_change(command: &Command) -> bool {
     match command.action {
-        // A restore ends all sessions anyway, and an admin may log in just to look at a clone.
+        // Logins do not count as changes:
+        // a restore ends all sessions anyway, and an admin may log in just to inspect a clone.
         Action::SessionOpen(_)
         | Action::SessionOpenWithCode(_)
         | Action::SessionRotate(_)

@@ -21,7 +21,7 @@ const CONTENT: &str = "This file says which history of the shop is current. Do n
 pub struct Claim {
     /// Counts up from 1.
     pub number: u64,
-    /// The history that it is for.
+    /// The incarnation that the claim is for.
     pub incarnation: u32,
 }
 

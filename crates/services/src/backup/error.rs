@@ -79,7 +79,7 @@ pub enum BackupError {
     /// The backup is not intact.
     #[error("{0}")]
     Damaged(String),
-    /// A backup of this node would displace a better one.
+    /// The bucket has a later state of the shop, which a backup of this node would displace.
     #[error("the bucket has a later state of the shop")]
     Outdated,
     /// The names in the bucket cannot be authenticated yet.

@@ -33,9 +33,9 @@ const HANDOVER_TIME: Duration = Duration::from_mins(1);
 pub(super) struct Tenure {
     term: u64,
     led_at: Option<Instant>,
-    /// The writer that it has claimed to be.
+    /// The fencing token that this leader has claimed in the bucket.
     pub(super) writer: Option<Writer>,
-    /// Whether it has begun to upload.
+    /// Whether this leader has begun to upload.
     pub(super) has_taken_over: bool,
 }
 
@@ -112,7 +112,7 @@ impl Backups {
         term: u64,
     ) -> Closing {
         let Some(bucket) = bucket else {
-            // This counts as a bucket that fails, so calls stop waiting and the alarm rises.
+            // Treat this as a bucket failure, so that outbound calls stop waiting and the alarm is raised.
             watchdog.begin_step();
             watchdog.pause_after("this node cannot use the stored connection".to_owned()).await;
             return std::future::pending().await;
@@ -190,7 +190,8 @@ impl Backups {
             return None;
         }
         let number = listing.writer().map_or(1, |writer| writer.number + 1);
-        // Of two leaders with one number, the later term wins. Clones may have the same term.
+        // If two leaders pick the same number, the later term wins.
+        // The random part separates clones with the same term.
         let id = term << 32 | u64::from(rand::random::<u32>());
         Some(Writer { number, id })
     }
@@ -263,7 +264,8 @@ impl Backups {
             return self.upload_log(node, bucket, tenure.writer, &mut uploaded).await;
         }
 
-        // The first change has come just before the stop, so this is also the takeover.
+        // The first change came just before shutdown, so this leader still has to claim the bucket
+        // as its writer.
         let writer = self.next_writer(node, &listing, tenure.term);
         if let Some(writer) = writer {
             bucket.claim_as_writer(node, writer).await?;

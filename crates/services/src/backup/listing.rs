@@ -107,7 +107,8 @@ impl BucketListing {
         }
         let Some(end) = self.end() else { return Ok(None) };
         if end > node.applied().revision.get() {
-            // This read comes after the lists, so the node then has all that its own leaders uploaded.
+            // Linearize after listing the bucket, so that the node has applied everything that its
+            // own leaders uploaded.
             let applied = node.linearize().await?.get();
             if end > applied {
                 return Ok(Some(Conflict::Diverged(format!(
@@ -115,7 +116,7 @@ impl BucketListing {
                 ))));
             }
         }
-        // The node may have grown past the bucket with other entries.
+        // Compare the entries too: the node's log may be as long as the bucket's, but have diverged from it.
         for file in self.log.iter().rev().take(COMPARED_FILES_MAX) {
             match node.differs_from_log_file(file.clone()).await? {
                 None => {}
@@ -159,7 +160,8 @@ impl SharedBucket {
             if listing.claim_state() == ClaimState::Superseded {
                 return Err(BackupError::Outdated);
             }
-            // A node without a leader cannot compare revisions, but it may hold the last copy.
+            // Back up anyway: a node without a leader cannot compare revisions, but it may hold the
+            // last copy.
             if !node.may(Activity::Serve) {
                 return Ok(true);
             }
@@ -173,7 +175,8 @@ impl SharedBucket {
             if !has_change(node, end, revision).await? {
                 return Ok(false);
             }
-            // A leader that cannot reach the bucket makes this backup all the more valuable.
+            // Back up once the deadline has passed:
+            // the leader may be unable to upload its log to the bucket.
             if Instant::now() >= deadline {
                 return Ok(true);
             }

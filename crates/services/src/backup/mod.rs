@@ -97,7 +97,7 @@ pub struct BackupOptions {
     pub reserve: u64,
     /// Whether the leader uploads the log to the bucket of the cluster's connection.
     pub upload_log: bool,
-    /// How long the log is kept there.
+    /// How long the uploaded log is kept in the bucket.
     pub log_keep: Duration,
 }
 

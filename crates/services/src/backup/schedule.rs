@@ -56,7 +56,7 @@ impl Schedule<'_> {
     /// current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
         let Self { node, store, options, wanted_revision } = *self;
-        // A bucket that cannot be reached takes long to list, and backups are scheduled meanwhile too.
+        // Report progress before listing, because listing an unreachable bucket takes a long time.
         report(&self.progress(None, false));
         let known = timeout(FIRST_LIST_TIME, store.list(node)).await;
         let known = known.ok().and_then(Result::ok).unwrap_or_default();
@@ -85,7 +85,7 @@ impl Schedule<'_> {
             if !is_saved && is_due && !is_pausing && self.may_back_up(is_wanted).await {
                 self.make_room(true).await;
                 match self.save(&progress, &report, is_wanted).await {
-                    // The bucket has every change, so it is as good as a new backup.
+                    // No backup was needed, because the log in the bucket already has every change.
                     Ok(None) => {
                         saved_gaps = gaps;
                         progress = self.progress(Some(Duration::ZERO), true);
@@ -229,7 +229,8 @@ impl Schedule<'_> {
     /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> Result<(), BackupError> {
         let Self { node, store, options, .. } = *self;
-        // The names of former members begin with `n`, and one list should serve both purposes.
+        // Former members' names begin with `n`, so use a prefix that lists their backups and this
+        // node's at once.
         let prefix = if node.name().starts_with('n') { "n" } else { "" };
         let all = store.names(node, prefix).await?;
         let mut names = BTreeMap::new();
@@ -249,7 +250,8 @@ impl Schedule<'_> {
             store.remove(names[&id]).await?;
         }
 
-        // Only a node that has just made a backup can be sure that those of former members are not the newest.
+        // Delete former members' backups only right after saving a new one, so that theirs cannot
+        // be the newest.
         if saved.is_none() {
             return Ok(());
         }

@@ -159,7 +159,7 @@ impl SharedBucket {
         if self.has_only_new_names {
             return Ok(names);
         }
-        // The keyring is the first thing that a shop stores.
+        // The keyring is the first row that a shop stores, so any older backup belongs to another shop.
         let Some(keyring) = node.read(|rows| rows.get::<Keyring>(()))? else { return Ok(names) };
         for name in self.bucket.list(prefix).await? {
             if BackupId::parse_any(&name).is_some_and(|id| id.time >= keyring.row.created.now) {
@@ -196,7 +196,7 @@ impl SharedBucket {
                 let detail = format!("{name} is damaged: it does not read back as it was written");
                 return Err(BackupError::Damaged(detail));
             }
-            // `doctor` recommends the permission to read.
+            // Skip the check if reading is denied. `doctor` recommends granting that permission.
             Err(BackupError::Bucket(error)) if error.is_denied() => {}
             Err(error) => {
                 tracing::warn!(%error, "cannot read {name} back; the next backup is tried instead");

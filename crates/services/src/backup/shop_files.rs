@@ -26,7 +26,7 @@ pub const COPY_PREFIX: &str = "copy-";
 /// more entries than a file can have.
 const SEARCH_DISTANCES: [u64; 3] = [64, 4096, 1 << 20];
 
-/// What the top of a bucket's folder has.
+/// What was found at the top level of a bucket's folder.
 #[derive(Default, Debug)]
 pub struct Contents {
     /// The ids of the shops and copies that have files there.
@@ -125,7 +125,8 @@ impl ShopFiles<'_> {
     ) -> Result<Vec<FileName>, BucketError> {
         let is_far_enough = |file: &FileName| *file.revisions.start() > limit;
         let mut files = Vec::new();
-        // The list starts after a name, and a name begins with the first revision of its file.
+        // File names begin with their first revision, so list from further and further back until
+        // `revision` is covered.
         for distance in SEARCH_DISTANCES {
             let start = revision.saturating_sub(distance);
             let after = format!("{}{start:020}", self.log_folder(incarnation));

@@ -26,7 +26,7 @@ use super::{BackupError, Backups, notes};
 const PERIOD: Duration = Duration::from_millis(50);
 /// The least time between the starts of two rounds, if a call waits for the second.
 const WANTED_INTERVAL: Duration = Duration::from_millis(100);
-/// The same if the log has grown, and no call waits.
+/// The least time between the starts of two rounds, if the log has grown but no call is waiting.
 const CHANGE_INTERVAL: Duration = Duration::from_secs(1);
 /// How often an idle shop lists the claims, to learn that it was replaced. Stores charge for each list.
 const IDLE_INTERVAL: Duration = Duration::from_mins(2);
@@ -43,7 +43,7 @@ pub(super) struct Uploader<'a> {
     pub(super) term: u64,
 }
 
-/// What the leader knows since it has taken over.
+/// The upload state of a leader since its takeover.
 struct Position {
     /// Its fencing token; `None` if the shop uses none.
     writer: Option<Writer>,
@@ -154,7 +154,7 @@ impl Uploader<'_> {
         self.backups.tenure.lock().writer = Some(writer);
         while let Err(error) = self.bucket.claim_as_writer(self.node, writer).await {
             self.watchdog.pause_after(error.to_string()).await;
-            // A bucket that is full takes no upload, but can still say that this shop was replaced.
+            // A full bucket rejects uploads, but listing it still reveals whether this shop was replaced.
             self.list(near).await?;
         }
         self.watchdog.begin_step();

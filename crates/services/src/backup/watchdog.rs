@@ -88,7 +88,7 @@ impl<'a> Watchdog<'a> {
         true
     }
 
-    /// Must run beside the steps.
+    /// Watches for overdue steps. Must run concurrently with them.
     pub(super) async fn run(&self) -> Infallible {
         let mut steps = self.step_began.subscribe();
         loop {

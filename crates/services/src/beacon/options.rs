@@ -14,7 +14,7 @@ use crate::outbound::WebUrl;
 /// The relays that Protocol Labs and Cloudflare run for the League of Entropy.
 const PUBLIC_RELAYS: [&str; 4] =
     ["api.drand.sh", "api2.drand.sh", "api3.drand.sh", "drand.cloudflare.com"];
-/// All are asked at once.
+/// The most relays that can be configured. All of them are queried at once.
 const RELAYS_MAX: usize = 16;
 /// Bounded, because a draw may have to wait for a whole period.
 const PERIOD_MAX: Duration = Duration::from_hours(1);

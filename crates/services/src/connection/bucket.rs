@@ -25,7 +25,7 @@ impl Connections {
         set(&mut login.key_id, change.key_id.as_deref());
         set(&mut login.secret, change.secret_key.as_ref().map(AsRef::as_ref));
 
-        // After a move back, the new key replaces the one that was remembered.
+        // When moving back to the previous bucket, forget its old login: the new key replaces it.
         login.left.take_if(|(_, left)| left.has_url(&login.url));
 
         let level = self.node.level();
@@ -56,7 +56,7 @@ impl Connections {
             self.require_no_conflict(&shared).await?;
         }
 
-        // Copies do no harm, and the real shop is expected beside a copy.
+        // Warn only about other shops: ignore rehearsal copies, and the real shop's own files.
         found.shops.retain(|id| !id.starts_with(COPY_PREFIX) && id != self.node.cluster_uuid());
         let has_unlabeled = login.has_only_new_names && !found.unlabeled_backups.is_empty();
         if has_unlabeled || !found.shops.is_empty() {

@@ -244,7 +244,7 @@ fn changed_keys(
     if let Some(text) = &change.webhook_secret {
         keys.set_webhook_secret(key("/webhook_secret", text.as_ref())?, now);
     }
-    // The default is stored as in earlier releases.
+    // The default, `card`, is stored as an empty string, as in earlier releases.
     set(
         &mut keys.methods,
         change.methods.as_deref().map(|it| if it.trim() == "card" { "" } else { it }),

@@ -49,7 +49,7 @@ pub enum KeySetError {
 /// Why there is no key for a token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum KeyLookupError {
-    /// The set does not have it.
+    /// The key set has no matching key.
     Unknown,
     /// The token has no `kid`, and there are several that it could mean.
     Unnamed,

@@ -51,7 +51,7 @@ pub enum IssuerError {
     Io {
         /// Which file.
         path: PathBuf,
-        /// Why not.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },
@@ -63,7 +63,7 @@ pub enum IssuerError {
     Keys {
         /// Which file.
         path: PathBuf,
-        /// Why not.
+        /// Why the keys are unusable.
         reason: String,
     },
     /// There are no certificate authorities to check a server against.

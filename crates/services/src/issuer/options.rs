@@ -27,7 +27,7 @@ pub struct IssuerOptions {
 /// How a token shows that it is meant for this cluster. An issuer also signs tokens for others.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Audience {
-    /// Its `aud` has this name.
+    /// The token's `aud` claim contains this name.
     Named(String),
     /// It is an access token of Amazon Cognito for one of these app clients.
     CognitoClients(Vec<String>),
@@ -42,7 +42,7 @@ pub enum KeySource {
     JwksFile(PathBuf),
     /// A JSON Web Key Set behind HTTPS.
     JwksUrl {
-        /// Where.
+        /// The URL of the key set.
         url: JwksUrl,
         /// Whether its host may be in a private network.
         private: bool,

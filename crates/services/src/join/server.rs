@@ -104,7 +104,7 @@ impl JoinServer {
         };
         let name = invited_host(node, &key, id)?.ok_or_else(expired)?.name();
         tracing::info!(name, %address, "a new host has used an invitation, and gets the master key");
-        // The new host has answered at that address, so the member no longer does.
+        // Remove any member with the new host's address, because that member can no longer be running there.
         for member in gone {
             remove(node, member).await?;
             warnings.push(format!("{} had this address, so it is no longer a member", member.name));

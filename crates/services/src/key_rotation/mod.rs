@@ -52,7 +52,7 @@ struct Pass {
     from: Cursor,
     moved: usize,
     failed: usize,
-    /// When it begins.
+    /// When this pass begins.
     at: Instant,
 }
 

@@ -15,7 +15,7 @@ const UNCONFIRMED: &str = "smtp_unconfirmed";
 /// Where the fault for a failure lies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Cause {
-    /// This mail alone: others may well get through.
+    /// The failure concerns only this mail, and others may still get through.
     Mail,
     /// The server, or the network path to it.
     Server,
@@ -28,9 +28,9 @@ pub enum Cause {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one reply")]
 pub struct MailError {
-    /// Stable, for people and programs.
+    /// A stable error code, for both people and programs.
     pub code: &'static str,
-    /// It will never succeed.
+    /// Whether the failure is permanent, so that a retry cannot succeed.
     pub permanent: bool,
     /// Where the fault lies.
     pub cause: Cause,
@@ -281,9 +281,9 @@ pub enum MailSetupError {
     /// Two settings do not fit together.
     #[error("{key}: {what}")]
     Contradiction {
-        /// The one to look at.
+        /// The key of the setting to check.
         key: &'static str,
-        /// Why.
+        /// How the settings contradict each other.
         what: String,
     },
     /// There is no password, or others can read it as well.
@@ -300,7 +300,7 @@ pub enum MailSetupError {
     Authorities {
         /// Which file.
         path: PathBuf,
-        /// Why not.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },

@@ -98,7 +98,7 @@ pub struct Mailer {
 pub(crate) enum Capacity {
     /// This many mails at once.
     Connections(usize),
-    /// One, to see whether a hold can end.
+    /// A single mail, to test whether the hold can end.
     Probe,
     /// Like `Probe`, after the server has reported a rate limit or a quota.
     ProbeOfLimit,

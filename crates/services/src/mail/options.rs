@@ -197,12 +197,12 @@ impl fmt::Display for MailTransport {
 /// How a connection to an SMTP server is encrypted. It is never left to the server.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum SmtpTls {
-    /// From the command STARTTLS on.
+    /// Upgrade to TLS with the STARTTLS command.
     #[default]
     StartTls,
-    /// From the first byte on.
+    /// Use TLS from the first byte of the connection.
     Implicit,
-    /// Not at all: to this machine only.
+    /// No encryption, which is allowed only for a server on this machine.
     None,
 }
 

@@ -16,7 +16,7 @@ use super::error::MailError;
 const WATCHED_MAX: usize = 256;
 /// After this many different recipients are rejected in a row, all mail is held.
 const REFUSED_MIN: usize = 5;
-/// The same for deferred recipients.
+/// After this many different recipients are deferred in a row, all mail is held.
 const DEFERRED_MIN: usize = 3;
 /// How long other mails get to show that the server works, before all are held.
 const DOUBT_TIME: Duration = Duration::from_secs(2);

@@ -77,7 +77,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         _ if reply.status() == Some((4, 5)) && is_final || reply.says(QUOTA) => MailError::quota(),
         _ if code == 421 => MailError::busy(),
         Step::Login if is_final => MailError::setup("smtp_login"),
-        // A wrong password is no temporary failure (RFC 4954, section 6).
+        // A wrong password gets a permanent reply (RFC 4954, section 6), so treat a temporary one
+        // as a rate limit.
         Step::Login => MailError::rate_limit(),
         _ if matches!(code, 530 | 534 | 535 | 538) => MailError::setup("smtp_login"),
         // Microsoft could not take the mail from the sender's own mailbox, which may be full.
@@ -86,12 +87,12 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         }
         _ if reply.says(ACCOUNT) => account,
         Step::Greeting | Step::Sender if is_final || reply.says(SENDER) => account,
-        // A policy that defers a client before it has named a recipient.
+        // A policy deferral (status x.7.x) before any recipient was named is treated as a quota.
         Step::Sender if matches!(reply.status(), Some((7, _))) => MailError::quota(),
         Step::Greeting | Step::Sender => MailError::server("smtp_busy"),
         _ if reply.says(SENDER) => account.final_for_one_mail(is_final),
         _ if reply.says(RECIPIENT) => this_mail(),
-        // 554 and a status of class 7 are a matter of policy, not of an address.
+        // Reply 554 and status x.7.x mean a policy rejection, not a bad recipient address.
         Step::Recipient if is_final && (code == 554 || matches!(reply.status(), Some((7, _)))) => {
             account.final_for_one_mail(true)
         }
@@ -134,7 +135,7 @@ impl Reply {
 
     fn has_status_of_one_mail(&self, step: Step) -> bool {
         match self.status() {
-            // The recipient's address; a message that is too large, or whose content is refused.
+            // A bad recipient address, a message that is too large, or refused content.
             Some((1, 1..=6 | 10) | (2, 3) | (3, 4) | (6, _)) => true,
             // A disabled or full mailbox. Relays use these for the sender's limits too.
             Some((2, 1 | 2)) => step == Step::Recipient && !self.says(&["relay", "submission"]),

@@ -352,7 +352,7 @@ fn classify(step: Step, error: &Error) -> MailError {
     match step {
         // The server offers no way of logging in that both sides know.
         Step::Login if error.is_client() => MailError::setup("smtp_login"),
-        // It closed the connection, or does not speak SMTP.
+        // The server closed the connection, or does not speak SMTP.
         _ => MailError::server("smtp_broken"),
     }
 }

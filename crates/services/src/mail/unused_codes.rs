@@ -17,7 +17,7 @@ const CONDITION: &str = "unused_codes";
 const NETWORKS_MAX: usize = 1_000;
 /// How many networks are named.
 const NAMED_MAX: usize = 3;
-/// Fewer unused codes are an ordinary buyer's.
+/// The fewest unused codes for which a network is named. An ordinary buyer may leave fewer unused.
 const NAMED_FROM: u32 = 3;
 /// A network is forgotten after this long without a request. Relays count their quota by the day.
 const MEMORY: Duration = Duration::from_hours(24);

@@ -34,7 +34,7 @@ struct Estimate {
 #[derive(Clone, Copy)]
 struct Queue {
     all: u64,
-    /// Those that the last estimate had counted.
+    /// The mails still in the queue that the previous estimate had already counted.
     old: u64,
     oldest_ms: i64,
 }
@@ -80,14 +80,15 @@ impl Estimate {
     /// long as the oldest mail has waited.
     fn next(self, queue: Queue, now: Millis) -> Self {
         let elapsed_us = u64::try_from(now.get() - self.at.get()).unwrap_or(0).saturating_mul(1000);
-        // If all of them have left, the relay may have been idle for part of the time.
+        // Measure the gap between sent mails.
+        // If all the old mails are gone, it may include the relay's idle time.
         let seen = elapsed_us.checked_div(self.queued.saturating_sub(queue.old));
         let gap_us = match (self.gap_us, seen.filter(|_| queue.old > 0)) {
             (Some(before), Some(seen)) => Some(before.midpoint(seen)),
             (before, seen) => seen.or(before),
         };
         let by_rate = queue.all.saturating_mul(gap_us.unwrap_or(0)) / 1_000_000;
-        // A queue that does not move has no rate, but an age.
+        // A stalled queue has no send rate, so fall back to the age of its oldest mail.
         let by_age = u64::try_from(queue.oldest_ms / 1000).unwrap_or(0);
         let seconds =
             if seen.is_some() && gap_us.is_some() { by_rate } else { by_rate.max(by_age) };

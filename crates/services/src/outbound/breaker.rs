@@ -53,7 +53,7 @@ pub enum Verdict {
     Failed,
     /// It cannot work until an operator intervenes, so a second attempt is pointless.
     Misconfigured,
-    /// Nothing: the attempt was given up.
+    /// The attempt was abandoned, so it says nothing about the service.
     Unknown,
 }
 

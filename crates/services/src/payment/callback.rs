@@ -32,7 +32,7 @@ pub enum CallbackError {
 #[derive(PartialEq, Debug)]
 #[expect(missing_docs, reason = "each variant explains its fields")]
 pub enum Claim {
-    /// Something; it does not say what.
+    /// Something has changed, but the callback does not say what.
     Changed,
     /// The buyer has authorised the payment.
     Authorized,
@@ -68,7 +68,7 @@ impl Claim {
             Self::Ended | Self::Canceled => {
                 (is_confirming && payment.is_unknown) || payment.extra.open_at.contains(&provider)
             }
-            // The answer to the confirmation is on its way.
+            // The callback adds nothing while we still await the response to our own confirmation.
             Self::Taken { .. } if capture.is_none() => {
                 !(is_current && is_confirming && !payment.is_unknown)
             }

@@ -144,7 +144,8 @@ fn invalid(error: PaymentSetupError) -> Invalid {
 /// to a capture, or to an object that we created.
 pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
     let capture = order.payment.captures.iter().rev().find(|it| it.provider == Some(provider));
-    // Other references come from a browser, which may have made them up.
+    // Trust only references to objects that we created.
+    // Others come from a browser, which may have forged them.
     let created =
         order.payment.method.as_ref().filter(|it| it.provider == provider && it.two_phase);
     capture.map(|it| it.provider_ref.as_str()).or_else(|| created?.reference.as_deref())

@@ -280,7 +280,7 @@ impl Progress {
 /// A provider's full record of a payment.
 pub(super) struct PaymentState {
     pub(super) charges: Vec<Charge>,
-    /// Those that have disputes, with all of them.
+    /// The disputed charges, each with all of its disputes.
     pub(super) disputed: Vec<(Charge, Vec<DisputeCase>)>,
     pub(super) attempt: Progress,
     /// Whether an attempt may still take money without another call of ours.
@@ -315,7 +315,7 @@ pub(super) struct ListedCharge {
     pub(super) payment: PaymentId,
     /// The amount captured minus refunds; `None` if the list does not say.
     pub(super) kept: Option<Money>,
-    /// What else the list says of it.
+    /// What else the provider's list reports about this charge.
     pub(super) claims: Vec<Claim>,
     /// The buyer's e-mail address, if the provider has it.
     pub(super) email: Option<String>,

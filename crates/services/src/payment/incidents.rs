@@ -26,7 +26,7 @@ pub(super) const REPLY: &str = "reply";
 pub(super) const STATUS: &str = "status";
 /// The event of a connection's test has not arrived. This is advice, and raises no alarm.
 pub(super) const WEBHOOK: &str = "webhook";
-/// These are about the other shop.
+/// The incident subjects from here on concern the other shop.
 pub(super) const WAIT: &str = "wait";
 pub(super) const REACH: &str = "reach";
 pub(super) const SKU: &str = "sku";

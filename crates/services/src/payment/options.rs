@@ -270,7 +270,7 @@ pub enum PaymentSetupError {
     File {
         /// The setting that names it.
         key: &'static str,
-        /// Why.
+        /// Why the file cannot be used.
         source: KeyError,
     },
     /// The file with a secret holds something else.

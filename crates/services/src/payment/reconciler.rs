@@ -64,7 +64,7 @@ struct Comparison {
     difference: Option<Difference>,
     /// The amount that the provider has kept.
     there: Option<Money>,
-    /// What brings the order up to date.
+    /// The action that brings the order up to date.
     record: Option<Action>,
 }
 
@@ -173,7 +173,7 @@ impl Reconciler {
         let link = self.providers.link(provider);
         let listing =
             link.gateway()?.list(&link.limiter.permit(CallKind::Check), period.clone()).await?;
-        // What there is to compare, by the provider's name for it.
+        // The payments to compare, keyed by the provider's reference.
         let mut names: BTreeMap<String, PaymentId> =
             listing.iter().map(|(name, listed)| (name.clone(), listed.payment)).collect();
         names.extend(self.captures(provider, period).await?);

@@ -27,7 +27,7 @@ pub(crate) struct Claimant {
     pub(crate) held: i64,
 }
 
-/// What some orders say of lost payments.
+/// An index of orders, for finding those that staff re-entered for a lost payment.
 #[derive(Default)]
 pub(crate) struct ReenteredOrders {
     /// The orders by each word in the references of their transfers.

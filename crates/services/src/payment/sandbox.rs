@@ -34,7 +34,7 @@ const LATE_MS: i64 = 60 * 1_000;
 
 const TIMEOUT: CallError = CallError { code: "timeout", kind: Failure::Unknown };
 
-/// The provider without money.
+/// The test provider, which moves no real money.
 pub(super) struct Sandbox;
 
 impl Gateway for Sandbox {

@@ -12,11 +12,11 @@ const STRIPE_PREFIXES: [&str; 3] = ["pi_", "ch_", "py_"];
 
 /// What staff have done about a payment whose order was lost.
 pub(super) enum PaymentMatch {
-    /// Nothing.
+    /// No order claims the payment.
     Unclaimed,
-    /// They have recorded it correctly since the restore.
+    /// Staff have recorded the payment correctly since the restore.
     Recorded,
-    /// They had recorded it before the restored time.
+    /// Staff had recorded the payment before the restore point.
     RecordedEarlier,
     /// They have entered its order, but the two disagree. The text says how.
     Mismatched(String),

@@ -46,7 +46,7 @@ pub(crate) fn lost_orders_alarm(rows: &ReadView, now: Millis) -> Option<String> 
     }
 }
 
-/// The result of a comparison after the opening.
+/// The result of comparing the data with the bucket after the shop has reopened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Comparison {
     /// It must be repeated later.
@@ -84,7 +84,7 @@ impl Reopener<'_> {
                     continue;
                 }
             };
-            // Without a bucket, a comparison stays owed for good, so that case must cost little.
+            // Without a bucket, the comparison stays pending forever, so poll slowly in that stage.
             let period =
                 if row.stage == ReopeningStage::Uncompared { PERIOD } else { WATCH_PERIOD };
             let changed = async {
@@ -102,7 +102,7 @@ impl Reopener<'_> {
 
     /// Takes the next step for a row, and retries until that has changed it.
     async fn advance(&self, row: &Reopening) {
-        // A lease from before this process has started has not been renewed for a while already.
+        // Wait for the lease to expire, unless it predates this process and so has long gone unrenewed.
         if row.stage.is_running() && row.row.updated.revision > self.node.revision_at_start() {
             sleep(EXPIRY_TIME).await;
         }
@@ -170,7 +170,7 @@ impl Reopener<'_> {
         let Some(point) = node.read(|rows| rows.get::<RestorePoint>(()))? else {
             return Ok(Comparison::NothingLost);
         };
-        // An old host can add changes until the claim is there, so the search must come after that.
+        // An old host can upload changes until our claim is in the bucket, so search only after that.
         let claims = present.with_short_retries().claims().await?;
         if claims.state_of(node.incarnation()) != ClaimState::Current {
             return Ok(Comparison::Undecided);

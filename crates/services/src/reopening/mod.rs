@@ -103,7 +103,7 @@ impl Prepared {
 /// Why the shop stays closed.
 #[derive(Debug)]
 pub enum ReopenError {
-    /// These obstacles need force.
+    /// These obstacles can be overridden only by forcing the reopening.
     Obstacles(Vec<Obstacle>),
     /// The attempt has lost its lease, as after a long stall of its node.
     Interrupted,
@@ -257,7 +257,7 @@ impl Reopener<'_> {
                 Err(code) => found.unchecked.push(Obstacle::provider_failed(provider, code)),
             }
         }
-        // An order that was entered again is younger than the one that was lost.
+        // A re-entered order is newer than the lost one, so read orders from the oldest lost order on.
         let oldest = payments.iter().filter_map(UnknownPayment::placed_at).min();
         let since = oldest.map_or(found.restored_to, |oldest| oldest.min(found.restored_to));
         match ReenteredOrders::read(self.node, self.keys, since).await {
@@ -275,7 +275,7 @@ impl Reopener<'_> {
         if let Err(error) = self.claim(&bucket, found, choices).await {
             found.bucket = BucketState::failing(&bucket, &error);
         }
-        // The lost time may have grown.
+        // The search may have extended the period of lost changes, so look for affected draws again.
         self.node.read(|rows| found.find_draws(rows))
     }
 
@@ -287,13 +287,15 @@ impl Reopener<'_> {
         choices: &Choices,
     ) -> Result<(), BackupError> {
         let node = self.node;
-        // Below level 6, a claim is a new kind of object, unless the lost shop was upgraded and has some.
+        // Below level 6, write a claim only if the bucket already has one from a lost shop that
+        // was upgraded.
         if !node.level().has(Feature::BucketHistory) && bucket.claims().await?.current().is_none() {
             return Ok(());
         }
         bucket.put(node, NewBackup::of(node).await?).await?;
 
-        // The upload takes time. A claim would close a shop that was reopened elsewhere meanwhile.
+        // Search again after the slow upload, because our claim would close a shop reopened
+        // elsewhere meanwhile.
         self.search(bucket, found).await?;
         if self.require_no_obstacle(found, choices).is_err() {
             return Ok(());
@@ -352,7 +354,7 @@ impl Reopener<'_> {
     async fn abort(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
         lease.report(ReopeningStep::Abort).await?;
         self.node.linearize().await?;
-        // Another attempt may have taken over, and then the claim is its own.
+        // If another attempt has taken over the lease, the claim belongs to it and must stay.
         if lease::is_held(self.node)? {
             return Ok(());
         }

@@ -105,7 +105,7 @@ impl LostChangeSearch<'_> {
         log.retain(|file| is_later(*file.revisions.end(), file.time));
         found.until = found.until.max(log.iter().map(|file| file.time).max());
 
-        // Whatever lies beyond a gap in the log stands for changes that cannot be read.
+        // A file or backup beyond a gap in the log implies changes that cannot be read.
         let ends = log.iter().map(|file| (*file.revisions.end(), file.time));
         for (revision, time) in ends.chain(backups.iter().map(|it| (it.revision, it.id.time))) {
             if revision > reached && is_later(revision, time) {
@@ -114,7 +114,7 @@ impl LostChangeSearch<'_> {
             }
         }
 
-        // Timers stand still here, so this is when the old history had its next one to run.
+        // Timers do not run in a restored shop, so this is when the old history's next timer was due.
         let next_timer = self.node.read(View::next_due)?;
         let Contents { commands, unread, is_incomplete } = self.read_files(incarnation, log).await;
         found.is_incomplete |= is_incomplete;
@@ -156,7 +156,8 @@ impl LostChangeSearch<'_> {
                         .commands
                         .extend(commands.into_iter().map(|it| (it.0.revision.get(), it)));
                 }
-                // The retries of hundreds of files would take too long.
+                // Stop at the first temporary error, because retrying each of hundreds of files
+                // would take too long.
                 Err(BackupError::Bucket(error)) if error.is_temporary() => {
                     contents.is_incomplete = true;
                     break;

@@ -48,7 +48,7 @@ use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_a
 pub const TIME_MAX: Duration = Duration::from_secs(15);
 /// A body up to this size is read, so that the connection can be used again.
 const REPLY_BYTES_MAX: usize = 16 << 10;
-/// The timeout for reading that body.
+/// The timeout for reading the body of an endpoint's response.
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// What sends events from this node, to addresses that it may reach.
@@ -77,12 +77,12 @@ pub struct Message {
 impl Message {
     /// Serializes an event.
     pub fn new(id: EventId, event: &EventBody) -> Self {
-        // Maps and lists of texts and numbers always have a JSON form.
+        // Serialization cannot fail: an event holds only maps, lists, strings and numbers.
         Self { id, body: serde_json::to_vec(event).unwrap_or_default().into() }
     }
 }
 
-/// Where a webhook is, and with what its messages are signed.
+/// A webhook's URL, and the secrets that sign its messages.
 pub struct Endpoint {
     url: WebUrl,
     secrets: Vec<[u8; WEBHOOK_SECRET_BYTES]>,

@@ -11,7 +11,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 const ID: HeaderName = HeaderName::from_static("webhook-id");
 const TIMESTAMP: HeaderName = HeaderName::from_static("webhook-timestamp");
 const SIGNATURE: HeaderName = HeaderName::from_static("webhook-signature");
-/// How secrets begin.
+/// The prefix of every webhook secret.
 pub(super) const SECRET_PREFIX: &str = "whsec_";
 const SECRET_BYTES_MIN: usize = 24;
 const AGE_MAX_SECONDS: u64 = 300;

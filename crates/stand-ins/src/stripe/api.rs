@@ -193,7 +193,8 @@ impl Books for Stripe {
         let error = &body["error"];
         match (status, error["code"].as_str(), error["param"].as_str()) {
             (401, ..) => Some("a wrong secret key".to_owned()),
-            // A refund above the balance, which another refund may just have lowered.
+            // A refund above the balance is not a client bug:
+            // another refund may just have lowered the balance.
             (400, None, Some("amount")) => None,
             (400, code, Some(param)) => Some(format!("{param}: {}", code.unwrap_or("invalid"))),
             _ => None,

@@ -33,7 +33,7 @@ pub struct Payment {
     pub tax_free: i64,
     /// Whether the buyer pays by a deposit, and not by card.
     pub is_virtual_account: bool,
-    /// Not so for escrow and some debit cards.
+    /// Whether a partial refund is possible. It is not for escrow and some debit cards.
     pub is_partial_cancelable: bool,
     /// Its cancellations as the API shows them, oldest first.
     pub cancels: Vec<Value>,

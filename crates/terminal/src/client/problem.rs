@@ -32,7 +32,7 @@ pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitE
         "retryable",
         "errors",
     ];
-    // `problem.code` does not keep the word of a later release.
+    // Read the raw code, because `problem.code` cannot represent a code from a later release.
     let code = body["code"].as_str().unwrap_or_default();
     let mut text = format!("refused: {} ({code})", problem.title);
     if let Some(detail) = &problem.detail {
@@ -42,7 +42,7 @@ pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitE
         let colon = if error.pointer.is_empty() { "" } else { ": " };
         text.push_str(&format!("\n  {}{colon}{}", error.pointer, error.detail));
     }
-    // The rest of what an import understood is too long to read here.
+    // Print only the sheet's name: the rest of an import's `file` details is too long for this message.
     if let Some(sheet) = body["file"]["sheet"].as_str() {
         text.push_str(&format!("\n  sheet: {sheet}"));
     }

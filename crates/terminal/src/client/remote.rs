@@ -93,7 +93,7 @@ impl Endpoint {
     /// which session belongs to their cluster.
     pub fn session_client(&self) -> anyhow::Result<Option<Client>> {
         let client = self.client()?;
-        // Without a place for sessions there is none.
+        // If the session file cannot be located, there is no session.
         let Ok(file) = SessionFile::locate() else { return Ok(None) };
         let mut all = file.all()?;
         let found = match named_by_login(&all, client.base()) {
@@ -185,7 +185,7 @@ impl Remote {
         let mint = |keys: Keys| self.mint(&keys, user, role);
         match self.known()? {
             Some(client) if client.has_session() => {
-                // Somebody who is logged in need not be able to read the key.
+                // The master key is optional here, because a logged-in user may not be able to read it.
                 let master = credentials::find_on_host(None).ok().flatten();
                 let keys = master.and_then(|it| credentials::derive(&it).ok());
                 Ok(client.with_outage_token(keys.map(mint)))

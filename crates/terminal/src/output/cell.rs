@@ -40,7 +40,7 @@ displayed!(words::ClusterKeyState, words::MasterKeyState, words::WaitlistEntryEn
 
 impl Cell for MoneyBody {
     fn cell(&self) -> String {
-        // An amount that an older node does not send has no currency.
+        // An empty currency means that an older node did not send this amount.
         if self.currency.is_empty() {
             return "-".to_owned();
         }

@@ -263,7 +263,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
     let Err(error) = v.send_public(v.keyed(op::sign_up(&body))).await else {
         return log_in(v).await;
     };
-    // The code is used up, so its proof stays with the form.
+    // The e-mail code is used up, so the retry form carries its proof instead.
     if let Some(page) = retry_form::page(v, &error, "/sign-up", &[("proof", &proof)]) {
         return Ok(page);
     }

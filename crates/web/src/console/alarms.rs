@@ -15,7 +15,7 @@ const SHOWN_MAX: usize = 3;
 /// cannot be read.
 pub(crate) async fn with_alarms(v: &Visit, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
-    // A failure to read the alarms must not cost the visitor the page that they asked for.
+    // Ignore a failure to read the alarms, so that the requested page is still shown.
     let all = if v.is_admin() { v.send(op::list_alarms()).await.ok() } else { None };
     let Some(all) = all.map(|it| it.data).filter(|all| !all.is_empty()) else {
         return Page::Html(shown);

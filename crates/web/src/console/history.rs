@@ -80,7 +80,8 @@ async fn items(v: &Visit, order: &OrderBody, events: &[EventBody]) -> Markup {
     let others = events.iter().filter(|event| event.actor != order.customer_id);
     let ids = others.flat_map(|event| [Some(&*event.actor), event.data["new_order_id"].as_str()]);
     let titles = Titles::of(v, ids.flatten().collect()).await;
-    // Completing a reservation or starting a payment moves the deadline too. Nobody has granted that.
+    // Hide extensions caused by the buyer completing a reservation or starting a payment:
+    // staff did not grant them.
     let is_part_of_checkout =
         |event: &EventBody| event.r#type == "order.extended" && event.actor == order.customer_id;
     html! {

@@ -126,7 +126,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     let shown = |name: &str| v.form().get(&format!("{SHOWN}{name}"));
     let mut current = None;
-    // Staff who never saw the address have typed a whole one, and need not see it now.
+    // Reveal the current address only if the form showed it. Otherwise staff typed a whole new one.
     if shown("recipient").is_some() {
         let reason = RevealRequest { reason: text!(v, "console-address-conflict-reason") };
         current = if_allowed(v, op::reveal_order(id, &reason)).await?.and_then(|it| it.address);

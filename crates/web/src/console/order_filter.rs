@@ -120,7 +120,7 @@ impl OrderFilter {
         if let Some((name, value)) = lookup {
             request = request.query(name, value);
         }
-        // Paid orders are listed for the work that is due, unless staff ask for the pre-orders.
+        // A list of paid orders shows only those that are due to ship, unless staff filter by pre-order.
         if self.has("status=paid")
             && self.get("parcel").is_some()
             && self.get("pre_order").is_none()
@@ -150,7 +150,7 @@ impl OrderFilter {
             return Ok(None);
         }
         if v.is_prefetch() {
-            // A search is written to the audit log. The browser asks again if somebody opens the page.
+            // Refuse a prefetch, because searches are audited. The browser asks again if the page is opened.
             return Err(PageError::Busy);
         }
         let text = self.get("q").unwrap_or_default().chars().take(TEXT_CHARS_MAX).collect();

@@ -161,7 +161,7 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
     };
     let groups = [
         tab(AWAITING_PAYMENT.name, &[AWAITING_PAYMENT], 1),
-        // Pre-orders and tickets wait for weeks, and are not today's work.
+        // Count only the first two queues: pre-orders and tickets wait for weeks and need no action today.
         tab("to_ship", &TO_SHIP, 2),
         tab("to_look_at", &TO_LOOK_AT, 2),
     ];

@@ -101,7 +101,7 @@ pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Markup
 
 /// Renders a notice that buyers do not see a draft, with the buttons that preview and publish it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
-    // On the console's page of a sale, the preview is that of the sale.
+    // Derive the preview URL from the current path, so that a sale's page previews the sale.
     let preview =
         format!("{}/preview", v.path().trim_end_matches('/').trim_start_matches("/console"));
     html! {

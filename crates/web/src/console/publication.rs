@@ -17,14 +17,15 @@ use crate::{form, url};
 /// Renders the notice that a sale or its product is a draft, and the sale's warnings.
 pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let warnings = sale.warnings.as_deref().unwrap_or_default();
-    // The script replaces the forms only when this changes.
+    // The page's script replaces the forms only when this `data-live` version changes.
     let shown =
         (sale.version, sale.units_to_take, product.map(|it| it.version), v.shop.pay_within_seconds);
     html! {
         div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
             @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
             @else if let Some(product) = product { (product::draft_notice(v, product)) }
-            // A draft's notice has the choice that settles this warning.
+            // Skip the general stock warning for a draft, whose notice already has the choice that
+            // resolves it.
             @for it in warnings.iter().filter(|it| !sale.draft || it.code != SaleWarningCode::GeneralStock) {
                 div.waiting data-warning=(it.code) {
                     p { @match consequence::transfer_time(v, sale.pay_within_seconds) {

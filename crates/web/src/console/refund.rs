@@ -178,7 +178,7 @@ fn preview<'o>(
     if restock.is_none() && v.form().contains_key("restock") && units.iter().any(|it| *it > 0) {
         return Err(invalid(v, "restock", text!(v, "field-choice")));
     }
-    // By default, a ticket is not scrapped with the parcel of its order.
+    // By default, a refund that scraps an order's parcel does not also scrap its tickets.
     let keeps_tickets = v.shop.level.has(Feature::LinesApart)
         && order.status != OrderStatus::Confirmed
         && !order.handed_over;
@@ -222,7 +222,7 @@ fn entered_units(v: &Visit, order: &OrderBody) -> Result<Vec<u32>, PageError> {
         text => number::count_as::<u32>(text).map_err(|_| invalid_units(v, order, line)),
     };
     let units = typed.iter().enumerate().map(read).collect::<Result<Vec<_>, _>>()?;
-    // For the same reason, refuse "0 units" without an amount.
+    // Refuse "0 units" without an amount too, because that would also refund everything.
     let names_nothing = v.form_value("amount").is_empty() && units.iter().all(|units| *units == 0);
     match typed.iter().position(|text| !text.is_empty()) {
         Some(line) if names_nothing => Err(invalid_units(v, order, line)),

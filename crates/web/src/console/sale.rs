@@ -46,7 +46,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let mut product = v.send(op::get_product(&sale.product_id).local()).await.ok();
     if product.as_ref().is_none_or(|it| it.draft) {
-        // It may have been published a moment ago. Without a leader, what this node knows will do.
+        // Read the product again, in case it was just published.
+        // Without a leader, fall back to the local copy.
         let current = v.send(op::get_product(&sale.product_id));
         let current = tokio::time::timeout(DRAFT_TIMEOUT, current).await;
         product = current.ok().and_then(Result::ok).or(product);
@@ -94,7 +95,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             }
         }
         @if let Some(cluster) = &cluster {
-            // The script replaces only the table, so that this stays open.
+            // Only the table is refreshed live, so that the `details` element stays open.
             details #traffic {
                 summary { (text!(v, "console-sale-traffic-per-second")) }
                 section data-live { (nodes(v, cluster)) }

@@ -111,7 +111,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     if !is_sale
         && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, &[target], &key)).await?
     {
-        // The question repeats the form, so a new price has to be accepted first.
+        // The confirmation page resubmits this form, so the buyer must accept a changed price first.
         return Ok(match shown.zip(current().await?) {
             Some((old, new)) if old != new => new_price_page(v, quantity, &old, &new),
             _ => page,
@@ -132,7 +132,7 @@ const REPLAYS_MAX: usize = 10;
 
 /// The result of placing an order.
 pub(super) enum Ordered {
-    /// With its id.
+    /// The order was placed, and has this id.
     Placed(String),
     /// The price differs from what the page showed. Holds the new subtotal, if the goods still fit
     /// one order.
@@ -259,7 +259,7 @@ pub(super) async fn post_with_address<T: Object>(
 ) -> Result<Typed<T>, PageError> {
     let id = address.map(|it| it.address_id.clone());
     let is_later = address.is_none();
-    // Neither of these refusals uses up the key.
+    // Neither of the two refusals below is stored under the idempotency key, so the retry can reuse it.
     match v.send_typed(request(id, is_later).key(key)).await {
         // Feature level 1 has no late addresses.
         Err(PageError::Refused(problem))
@@ -290,7 +290,7 @@ async fn post_order(
         if !placed.is_replay || !Box::pin(has_ended_unpaid(v, &placed.object.id)).await? {
             break;
         }
-        // The new key follows from the old order, so a retry of this request finds the new order.
+        // Derive the new key from the old order's id, so that a retry of this request finds the new order.
         let key = format!("{}-again", placed.object.id);
         placed = Box::pin(post_with_address(v, &key, address, &request)).await?;
     }

@@ -8,7 +8,7 @@ use firstcome_api_types::sale::SaleBody;
 use crate::sealed_form;
 use crate::visit::Visit;
 
-/// A whole page costs more than a poll of the API.
+/// The shortest interval for reloading a whole page, which costs more than polling the API.
 const PAGE_SECONDS_MIN: u32 = 5;
 
 /// Returns the seconds between two polls of a sale with this many people in line.

@@ -100,7 +100,7 @@ pub(super) async fn ask_before_repeating(
     key: &str,
 ) -> Result<Option<Page>, PageError> {
     let click = fingerprint(key);
-    // The same click again, as after a lost response, finds its own order.
+    // Do not ask if this is a retry of the same click, as after a lost response: it returns the same order.
     let is_retry = v.cookies.lock().unfinished.values().any(|it| *it == click);
     if is_retry || v.form().contains_key(ANOTHER) {
         return Ok(None);

@@ -258,7 +258,8 @@ impl Visit {
         let kept = self.cookies.lock().access.clone();
         if let Some(token) = kept {
             match self.open(call, Some(&token), accept).await {
-                // A wrong password in a form says nothing about the session, and must count only once.
+                // Renew the session after a 401, but not for a wrong password, which a retry would
+                // count twice.
                 Err(PageError::Refused(problem))
                     if problem.status == 401 && problem.code != Code::LoginRefused => {}
                 answer => return answer,

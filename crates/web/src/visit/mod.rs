@@ -81,7 +81,7 @@ impl Visit {
         let shop = pages.profile.current();
         let peer: Option<PeerAddress> = parts.extensions.get().copied();
         let may_hide_tls = is_form && peer.is_some_and(|peer| peer.bare_proxy == BareProxy::Yes);
-        // On another site's page, nobody is known, so no session is renewed.
+        // A page embedded in another site ignores cookies, so that it never renews a session.
         let cookies = if url::is_embedded(parts.uri.path()) {
             Cookies::default()
         } else {

@@ -31,12 +31,12 @@ pub(crate) struct SnapshotTransfers {
 
 struct Receiver {
     member: u64,
-    /// It needs the log above this index.
+    /// The index up to which the receiver has the data. It needs the log entries after it.
     has: u64,
     catching_up: Option<CatchingUp>,
 }
 
-/// The snapshot has arrived.
+/// The progress of a receiver that has its snapshot and is catching up from the log.
 struct CatchingUp {
     /// Its smallest distance so far from the purge point, and when it reached that.
     distance: u64,
@@ -89,7 +89,7 @@ impl SnapshotTransfers {
         numbered.retain(|_, receiver| {
             let Some(catching_up) = &mut receiver.catching_up else { return true };
             let Some(matched) = matched(receiver.member) else { return false };
-            // openraft notes the arrival later than we do.
+            // Take the maximum, because openraft's matched index reflects the snapshot later than ours does.
             receiver.has = receiver.has.max(matched);
             let distance = upto.saturating_sub(receiver.has);
             if distance < catching_up.distance {

@@ -204,7 +204,8 @@ pub fn recover(
     own: &Peer,
     follow_up: impl FnMut(&ReadView) -> Vec<Command>,
 ) -> Result<(), Error> {
-    // From here on it applies what may never have been committed: it must not rejoin the others.
+    // Mark the node as recovering first:
+    // it will apply entries that may be uncommitted, so it must never rejoin.
     dir.set_identity(Identity { state: IdentityState::Recovering, ..dir.identity().clone() })?;
     DamageRecord::remove(dir.disk(), dir.path())?;
     let node = OfflineNode::open(dir)?;

@@ -126,7 +126,8 @@ impl WatchedFile {
         self.file.evict(offset, len as u64);
         for range in known.unwrap_or_default() {
             match self.read_at(range.start as u64, &mut vec![0; range.len()]) {
-                // Either redb has shrunk the file meanwhile, or `why_lost` reports the cut.
+                // Either redb has shrunk the file meanwhile, or it was truncated externally, which
+                // `why_lost` reports.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(false),
                 read => read?,
             }
@@ -156,7 +157,8 @@ impl DiskFile for WatchedFile {
         if mismatch()?.is_none() || armed(Bug::PageVerifiedOnce) {
             return Ok(());
         }
-        // A background check may have met a write to a free page, so read again without writers.
+        // A background check may have raced with a write to a free page, so read again with writers
+        // locked out.
         let _written = self.written.lock();
         let Some(at) = mismatch()? else { return Ok(()) };
         let damage =

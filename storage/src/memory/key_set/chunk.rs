@@ -25,7 +25,7 @@ const GROWTH_KEYS: usize = if cfg!(test) { 2 } else { 32 };
 pub(crate) struct Chunk {
     /// The last key, in full. It also supplies the columns that are not kept.
     last: Key,
-    /// Never empty.
+    /// The columns that are stored for each key. Never empty.
     kept: Columns,
     /// The kept columns of each key.
     bytes: Vec<u8>,

@@ -40,9 +40,9 @@ impl OrderCursor {
 /// Which orders a list wants; every given field must match.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct OrderFilter {
-    /// Whose.
+    /// Placed by this customer.
     pub customer: Option<UserId>,
-    /// In which status.
+    /// In this status.
     pub status: Option<Status>,
     /// With a line on this pool, or on a variant of this sale.
     pub pool: Option<PoolId>,

@@ -15,9 +15,9 @@ use crate::read::view::ReadView;
 /// Why staff have to look after a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Attention {
-    /// Money has to go back, and is not confirmed back.
+    /// A refund is owed and not confirmed yet.
     Owed,
-    /// They have to decide before its order is shipped.
+    /// Staff must review the payment before its order is shipped.
     Review,
 }
 

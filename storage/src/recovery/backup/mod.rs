@@ -39,7 +39,7 @@ pub(crate) const ZSTD_LEVEL: i32 = 3;
 /// What a backup says about itself.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BackupHeader {
-    /// Of the file.
+    /// The version of the file format.
     pub format: u32,
     /// The release that wrote it.
     pub release: String,
@@ -60,7 +60,7 @@ pub struct BackupHeader {
     /// The versions of the master key that it needs; release 0.1.0 does not say.
     #[serde(default)]
     pub keys: Option<Vec<KeyVersion>>,
-    /// The one of them that encrypts it, if one does.
+    /// The version of the master key that encrypts the backup, if it is encrypted.
     #[serde(default)]
     pub encrypted_with: Option<u32>,
     /// Bytes that the node added, such as the settings of its host: compressed with zstd, sealed with

@@ -16,13 +16,13 @@ use crate::recovery::cipher::{Cipher, Place};
 use crate::recovery::order_archive::OrderFiles;
 use crate::state::{Applied, State};
 
-/// A chunk has about 1 MiB, and more only if one row has.
+/// The largest chunk that is accepted. Chunks are about 1 MiB, unless a single row is larger.
 const CHUNK_BYTES_MAX: u32 = 64 << 20;
 
 /// A backup that is read.
 pub struct Backup {
     head: BackupHeader,
-    /// As it is in the file: every sealed part is bound to it.
+    /// The header exactly as it is in the file, because every sealed part is bound to these bytes.
     head_json: String,
     input: Input,
     cipher: Option<Arc<dyn Cipher>>,

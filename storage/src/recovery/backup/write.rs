@@ -135,7 +135,7 @@ impl BackupWriter {
 fn seal(encryption: &Encryption, attachment: &[u8]) -> Option<String> {
     let packed = zstd::bulk::compress(attachment, ZSTD_LEVEL).ok()?;
     let text = hex::encode(encryption.seal(ATTACHMENT, 0, &packed).ok()?);
-    // The other fields of the head need far less than a quarter of it.
+    // Leave a quarter of the header's size limit for its other fields, which need far less.
     let fits = text.len() <= HEAD_BYTES_MAX as usize / 4 * 3;
     if !fits {
         tracing::warn!(

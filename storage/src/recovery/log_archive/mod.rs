@@ -236,7 +236,7 @@ impl Archive {
             if fork.is_some_and(|fork| fork <= start) {
                 break;
             }
-            // No later file reaches back before this one.
+            // Forget the entries before `start`, because no later file contains them.
             seen = seen.split_off(&start);
             let Ok(batch) = self.decode(file) else { continue };
             for Entry { index, bytes } in batch.entries {

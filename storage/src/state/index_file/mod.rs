@@ -143,7 +143,7 @@ impl IndexFile {
         if let Err(error) = self.dir.disk.rename(&from, &to) {
             self.give_up(&error);
         }
-        // Other names depend on this sync too, so its failure is an error.
+        // Other directory entries depend on this sync too, so its failure is returned as an error.
         let LockedDir { disk, path, .. } = &*self.dir;
         seeded::unless(Bug::RenameWithoutDirSync, || disk.sync_dir(path))
             .map_err(|error| Error::io(path, error))

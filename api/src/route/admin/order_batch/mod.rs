@@ -162,7 +162,8 @@ async fn act(
             if request.dry_run {
                 return entry.preview(call, command(entry.id));
             }
-            // An earlier attempt of this batch may be what has changed the order. Its receipt then answers.
+            // An earlier attempt of this batch may have changed the order, so
+            // propose anyway to replay its receipt.
             if entry.is_changed() && has_versions {
                 entry.result.left_out = None;
             }

@@ -49,7 +49,7 @@ const REST_PERIOD: Duration = Duration::from_secs(15);
 /// How long an evicted connection stays open so that its client can receive GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
 const HEAD_BYTES_MAX: u32 = 32 * 1024;
-/// What hyper allows in HTTP/1.1.
+/// The maximum number of request headers, the same as hyper's limit for HTTP/1.1.
 const HEADERS_MAX: usize = 100;
 /// How much of a body a client may send before a route reads it; twice that per connection.
 const WINDOW_BYTES: u32 = 64 * 1024;
@@ -188,7 +188,7 @@ async fn answer(
 /// Has a response's headers sent without HPACK's dynamic table. The table saves a few hundred bytes in each
 /// response, but takes about 5 KiB of memory for as long as the connection lasts.
 fn keep_out_of_header_table(headers: &mut HeaderMap) {
-    // hyper would add the date later, and each second's date would take another entry.
+    // Set `Date` here. hyper would add it later, and every new value would take an HPACK table entry.
     if let Ok(date) = HeaderValue::try_from(httpdate::fmt_http_date(SystemTime::now())) {
         headers.entry(DATE).or_insert(date);
     }
@@ -227,7 +227,7 @@ struct State {
     /// The number of requests whose handlers are still running.
     unanswered: usize,
     is_own_place_taken: bool,
-    /// An event stream is open that uses no slot.
+    /// Whether an open event stream uses no connection slot.
     has_free_stream: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
@@ -235,7 +235,7 @@ struct State {
     canceled: u32,
     /// When each unsent part began to wait for the client, oldest first.
     unsent: BTreeMap<u64, Instant>,
-    /// When the client last took a part.
+    /// When the client last accepted a part of a response body.
     sent_at: Option<Instant>,
     /// The next check is a [`REST_PERIOD`] away.
     rests: bool,
@@ -276,7 +276,7 @@ enum SlotUse {
     None,
 }
 
-/// A request, until the last part of its response is out.
+/// Tracks one request until the last part of its response has been sent.
 struct Exchange {
     shared: Arc<Shared>,
     place: SlotUse,

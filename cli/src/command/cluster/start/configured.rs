@@ -59,7 +59,8 @@ fn spawn(file: &Path, name: &str) -> anyhow::Result<Child> {
         .args(["serve", "--stop-with-parent", "--bootstrap", "--node", name, "--config"])
         .arg(file)
         .stdin(Stdio::piped())
-        // Ctrl-C goes to this command only: a second signal would end a node at once.
+        // Use a separate process group, so that Ctrl-C reaches only this command. A node that got a
+        // second signal would exit without a clean shutdown.
         .process_group(0)
         .spawn()
         .with_context(|| format!("cannot start {name}"))

@@ -10,7 +10,7 @@ use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output;
 use tokio::time::sleep;
 
-/// How often the nodes are looked after.
+/// How often the node processes are checked.
 const LOOK_PERIOD: Duration = Duration::from_millis(200);
 /// A node that ended stays away for this long, so that one can watch the others go on.
 const AWAY: Duration = Duration::from_secs(10);
@@ -51,7 +51,7 @@ async fn serve(args: &Args) -> anyhow::Result<Exit> {
         output::line(&format!("  {name}  http://{address}"));
     }
     let dir = args.dir.display();
-    // The examples kill and remove another node than the one that the commands talk to.
+    // The examples kill and remove the last node, because the commands talk to the first.
     let last = members.last().map_or_default(|(name, _)| name.clone());
     let (n1, first) = members.into_iter().next().unwrap_or_default();
     output::line(&format!(

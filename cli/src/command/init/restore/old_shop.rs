@@ -63,7 +63,7 @@ impl OldShop {
         backup_dir: &str,
     ) -> Result<(SettingsFile, Option<BrowserPorts>), ExitError> {
         let mut saved = self.host.as_ref().map_or_default(|it| it.settings.clone());
-        // The settings keep the name that the shop had when its host was set up.
+        // The saved settings have the shop's domain name from setup time, so prefer its current address.
         if let Some(address) = self.names.as_ref().and_then(|it| it.address()) {
             let saved_url = saved.get("setup.url").and_then(|it| it.parse::<ShopUrl>().ok());
             let url = ShopUrl {
@@ -119,7 +119,8 @@ impl OldShop {
     /// certificate. Fails unless that yields an HTTPS URL with a DNS name.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
         let certified = self.certificate().map(|it| it.name.as_str());
-        // Unlike the certificate, the profile knows the port, but it may name another front end.
+        // The profile's URL includes the port, but may name another front end,
+        // so it must match the certificate.
         let profile = self.profile_url.as_deref().and_then(|it| it.parse::<ShopUrl>().ok());
         let profile = profile.filter(|url| certified.is_none_or(|name| name == url.host));
         let parsed = |text: Option<&str>| text?.parse::<ShopUrl>().ok();
@@ -151,7 +152,8 @@ impl OldShop {
         let own = config.settings.own_entry().and_then(|it| it.peer.parse::<SocketAddr>().ok());
         let ips = addresses_of(&name, own.map(|it| it.ip()).as_slice()).await;
 
-        // Hosts that joined after the backup are known only by the name, and probably use the same port.
+        // Hosts that joined after the backup are found only through DNS.
+        // Assume that they use the same peer port.
         let mut peers: BTreeSet<String> = self.members.iter().map(|it| it.peer.clone()).collect();
         let ports =
             self.members.iter().filter_map(|it| it.peer.rsplit_once(':')?.1.parse::<u16>().ok());

@@ -37,7 +37,7 @@ impl Staging {
             return Err(ExitError::new(Exit::Temporary, message).into());
         }
         if dir.exists() {
-            // An interrupted run has left it.
+            // The directory is left over from an interrupted run.
             fs::remove_dir_all(&dir).with_context(failed)?;
         }
         fs::create_dir(&dir).with_context(failed)?;

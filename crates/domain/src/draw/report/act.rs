@@ -75,7 +75,7 @@ pub struct DrawActs {
     pub sale: SaleId,
     /// Oldest first.
     pub acts: Vec<Act>,
-    /// Its outcome was public when staff hid the stock.
+    /// Whether the draw's outcome was already public when staff hid the stock.
     pub was_public: bool,
 }
 

@@ -113,7 +113,8 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
     let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
-    // An entrant who is only passed over may still be served later, with a smaller share and no other trace.
+    // Passing over an entrant does not count as shown: they may be served
+    // later, with fewer units and no trace.
     let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
@@ -142,7 +143,7 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
         return Vec::new();
     };
     let closes = new.closed && !old.is_over(draft.now());
-    // An unpaid order has its own copy of the terms.
+    // Unpaid orders keep their own copy of the terms, so most changes matter only while entrants wait.
     let kind = |detail| match detail {
         // Entrants are told of a postponement, units are counted as they move, and tax is a setting.
         Detail::Opening | Detail::Units | Detail::Tax => None,
@@ -158,7 +159,7 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
     let products = base.get::<Product>(old.product).zip(after.get::<Product>(old.product));
     let others = [
         (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
-        // A call-off shows in the places whose orders it cancels.
+        // A call-off needs no act, because the report already shows the places whose orders it cancels.
         (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
         (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new) != *old),
         (
@@ -197,7 +198,7 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
         earlier_openings: old.extra.earlier_openings.clone(),
         ..new.extra.clone()
     };
-    // Codes are checked on entering. A faster pace keeps nobody waiting.
+    // Ignore harmless changes: access codes are checked only on entry, and a faster pace delays nobody.
     let was = &old.extra.admission;
     let admission = &mut extra.admission;
     admission.needs_code = was.needs_code;
@@ -309,7 +310,7 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         ..
     } = old;
     let rest = Settings {
-        // More of these is harmless.
+        // Ignore changes to these settings that only favour buyers.
         confirm_grace_ms: new.confirm_grace_ms.min(old.confirm_grace_ms),
         pay_attempts: new.pay_attempts.min(old.pay_attempts),
         outage_grace_min_ms: new.outage_grace_min_ms.max(old.outage_grace_min_ms),
@@ -398,7 +399,8 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
     let base = draft.base();
     let sale = draw.sale;
-    // Staff know the order, and could still close the sale without a trace.
+    // Adding the first units after the draw is an act: staff know the order, and
+    // could have closed the sale unnoticed.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
     let is_empty = units.is_some_and(|it| it.at_freeze.saturating_add(it.added) == it.withdrawn);
     let is_untouched = draw.randomness.is_some() && draw.cursor == 0 && is_empty;
@@ -419,7 +421,7 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
                         .map_or(0, |line| it.quantity.saturating_sub(asked(line).into())),
                 )
             }
-            // Scrap is the way back into stock that needs no order.
+            // Restocking scrapped units is the only way to bring units back without an order, so record it.
             (UnitState::Scrapped, UnitState::Available, _) if draw.root.is_some() => {
                 (ActKind::UnitsHeldBack, it.quantity)
             }

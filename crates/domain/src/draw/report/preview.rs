@@ -32,7 +32,8 @@ pub fn interventions(
     command: &Command,
     stamp: Stamp,
 ) -> BTreeSet<(SaleId, &'static str)> {
-    // The node seals a text only when it proposes the command. What it says makes no difference here.
+    // The text is sealed only when the command is proposed. Its content
+    // does not matter, so use a placeholder.
     let mut command = command.clone();
     if let Some((_, text)) = command.action.buyer_text_mut()
         && view.level().has(Feature::SealedTexts)

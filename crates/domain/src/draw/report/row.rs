@@ -64,7 +64,7 @@ pub struct DrawTerms {
 /// One change of the terms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TermsChange {
-    /// When.
+    /// When the change was made.
     pub at: Millis,
     /// Which term.
     pub what: Term,
@@ -204,7 +204,7 @@ pub struct EarlyStatus {
 pub struct RemovedAhead {
     /// The draw's sale.
     pub sale: SaleId,
-    /// How many, by their quantity. Never empty.
+    /// The number of removed entries for each requested quantity. Never empty.
     pub entries: BTreeMap<u32, u32>,
 }
 

@@ -109,7 +109,7 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
 /// Runs `firstcome verify draw` as a buyer would: its seconds, and what it said if it failed.
 async fn verify(address: String) -> anyhow::Result<(f64, Option<String>)> {
     let program = std::env::current_exe().context("cannot find the path of this program")?;
-    // With a file for the order, it computes every place.
+    // `--order` makes the verifier compute every place, and write them to a file.
     let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
     let mut command = Command::new(program);
     command.args(["verify", "draw", &address, "--order"]).arg(directory.path().join("order"));

@@ -17,13 +17,13 @@ use crate::{draw, requests};
 /// Longest wait for the winners.
 const SERVE_LIMIT: Duration = Duration::from_mins(1);
 
-/// What the opening left, and how long it took.
+/// The result of opening a draw, with its timings.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct Opening {
     pub(super) winners: u64,
     /// Entries that are still in line.
     pub(super) waiting: u64,
-    /// In log time, as are the next two.
+    /// This duration and the next two are measured in log time.
     freeze_to_randomness_ms: i64,
     randomness_to_first_order_ms: i64,
     randomness_to_last_order_ms: i64,

@@ -127,7 +127,7 @@ async fn retry(
 }
 
 async fn attempt(browser: &mut Browser, path: &str, form: Option<&str>) -> Result<Page, Failure> {
-    // Boxed, because a handshake is large, and each waiting buyer would have room for one.
+    // Boxed, because the handshake makes this future large, and every waiting buyer's task would embed it.
     let fetching = Box::pin(browser.fetch(path, form));
     timeout(ATTEMPT_TIME, fetching).await.unwrap_or(Err("no response in time"))
 }

@@ -51,7 +51,8 @@ async fn take_steps() -> anyhow::Result<()> {
     while let Some(line) = lines.next_line().await? {
         tokio::select! {
             done = crowd.take(serde_json::from_str(&line)?) => done?,
-            // The benchmark waits for each answer, so this means that it has ended.
+            // The benchmark sends nothing while it awaits a reply, so this fires only when the
+            // benchmark has ended.
             _ = lines.next_line() => break,
         }
         let tally = crowd.site.as_ref().map_or_default(|site| site.tally.take());

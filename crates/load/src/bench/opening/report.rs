@@ -47,7 +47,7 @@ impl Clicks {
         if unanswered > 0 {
             found.push(format!("{unanswered} buyers got neither an order nor \"sold out\""));
         }
-        // With sizes, one may be sold out while nobody wants the last unit of another.
+        // Skip this check with variants: one size may be sold out while another still has units.
         let winners = self.winners();
         if plan.variants == 0 && self.tally.answers.contains_key(SOLD_OUT) && winners < plan.units {
             found.push(format!("buyers were told \"sold out\", but only {winners} have won"));

@@ -48,11 +48,11 @@ impl Default for BucketOptions {
     }
 }
 
-/// Which names a list has.
+/// Which object names a listing returns.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Listing<'a> {
     All,
-    /// Those that sort after this name.
+    /// Only the names that sort after this one.
     After(&'a str),
     /// Those without a further slash, and the folders, each with its slash at the end.
     Folders,

@@ -20,7 +20,7 @@ use crate::outbound::{self, ConnectError, Connection, is_public};
 /// The timeout of the whole exchange, from name resolution to the last byte.
 const FETCH_TIME: Duration = Duration::from_secs(10);
 
-/// Why there is no answer.
+/// Why a key set could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FetchError {
     #[error("no answer within {FETCH_TIME:?}")]

@@ -194,7 +194,7 @@ fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let transfers = order.payment.extra.balance.as_ref().map_or(0, |it| it.transfers.len());
     let is_first = order.extra.bound.map_or(transfers == 1, |it| it == order.row.updated);
     if order.extra.is_reservation && !order.extra.is_transfer_asked && is_first {
-        // The money has committed the buyer, who has had no confirmation of the order.
+        // The transfer made the reservation binding, and the buyer has not had an order confirmation yet.
         confirm_unpaid(w, facts, "mail-order-rest-by")?;
     } else {
         ask_for_payment(w, order, "mail-order-rest-by")?;
@@ -291,7 +291,7 @@ fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'
     }
     w.prices();
     if order.awaits_commitment() {
-        // Nobody is asked for money before they have pressed the button that binds them.
+        // Do not ask for payment until the buyer has committed to the order.
         w.say_time("mail-order-complete-by", pay_by);
         return Some("mail-order-link-complete");
     }
@@ -328,7 +328,7 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     if order.amount_due() != order.total {
         w.say_amount("mail-order-accepted-amount", order.amount_due());
     }
-    // Money beyond the total has no mail of its own if it came with the payment, or before it.
+    // An overpayment that arrived with the payment or before it gets no separate mail, so mention it here.
     let beyond = order
         .payment
         .extra
@@ -421,7 +421,8 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if is_over {
         w.say("mail-order-return-over");
     } else if order.lines.iter().any(|line| line.returnable_units() > 0) {
-        // A period of whole days ends at midnight, which a reader could take for the end of the next day.
+        // A period of whole days ends at midnight.
+        // Show the instant before, so that readers do not assume an extra day.
         let is_whole_days = order.extra.withdrawal_period.is_some();
         w.say_time("mail-order-return-by", return_by.plus(-i64::from(is_whole_days)));
         w.items("mail-order-not-returnable", final_units);
@@ -544,7 +545,8 @@ fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 /// whatever the order's status is by now.
 fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     w.say_time("mail-order-return-requested", at);
-    // A mail that was queued below feature level 6 may find the return over, and its items unknown.
+    // If the mail was queued below feature level 6, the return may have ended since, and its items
+    // be unknown.
     if order.status == Status::ReturnRequested {
         w.items("mail-order-return-items", Line::returning_units);
         w.items("mail-order-not-returnable", final_units);

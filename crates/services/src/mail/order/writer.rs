@@ -119,7 +119,7 @@ impl<'a> Writer<'a> {
     /// first day of shipping.
     pub(super) fn delivery_time(&mut self, agreed: &Agreed) {
         let Some(time) = agreed.delivery_time.as_deref() else { return };
-        // A pre-order's day says nothing once it has passed.
+        // Mention a pre-order's shipping date only if it was still in the future when the order was placed.
         let day = self.order.ships_from().filter(|day| self.order.ticket.now < day.start());
         let counted = day.map(|day| {
             let date = self.locale.calendar_date(&rfc3339::format_date(day));

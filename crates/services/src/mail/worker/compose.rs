@@ -139,7 +139,7 @@ impl MailWorker {
                 }
             }
             Notice::ApiKeyCreated(key) => {
-                // Its owner hears of it even if it was revoked meanwhile.
+                // Notify the key's owner even if the key has been revoked since.
                 let row = self.read(|rows| rows.get::<ApiKey>(key))?;
                 Template::ApiKeyCreated {
                     key: row.map_or_else(|| key.to_string(), |it| name_of_key(&it)),
@@ -178,7 +178,8 @@ impl MailWorker {
         let now =
             self.read(|rows| rows.get::<Order>(id))?.ok_or(ComposeError::Failed("no_order"))?;
         if topic == Topic::Promoted && now.status == Status::Expired {
-            // Staff should know: the customer lost their turn without having heard of it.
+            // Report a failure, so that staff learn that the customer's turn expired before they
+            // were notified.
             return Err(ComposeError::Failed("order_over"));
         }
         let facts = self.read(|rows| OrderFacts::read(rows, mail, topic, &now))?;

@@ -67,9 +67,9 @@ impl std::fmt::Debug for MailWorker {
     }
 }
 
-/// What follows an attempt.
+/// What to do with a mail after an attempt to send it.
 enum Next {
-    /// The cluster records it.
+    /// Record the attempt in the replicated log.
     Report(Attempt),
     /// The attempt does not count: the mail keeps its position, and is skipped for this long.
     Requeue(Duration),
@@ -181,7 +181,8 @@ impl MailWorker {
                 (Bulk, true, one),
             ],
             Capacity::Connections(all) => {
-                // Slow notices must leave a connection for the next code.
+                // Keep one connection free for urgent mail such as codes, so that slow notices
+                // cannot block it.
                 let most = if all > 2 { all - 1 } else { all };
                 [
                     (Urgent, true, all),
@@ -198,7 +199,8 @@ impl MailWorker {
         let others = if self.node.runs_effects() { &queues } else { &[][..] };
         let alarms = [(Alarm, false, all)];
         let held_alarms = [(Alarm, true, all)];
-        // A probe must get to the other mails, in case the server refuses only those to an admin.
+        // When probing, try other mails before held alarms, in case the server refuses only mail to
+        // an admin.
         let queues = match capacity {
             Capacity::Connections(_) => [&alarms, &held_alarms, others].concat(),
             _ => [&alarms, others, &held_alarms].concat(),
@@ -252,7 +254,8 @@ impl MailWorker {
     }
 
     fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
-        // A failure that is not this mail's fault is recorded only once it holds all mail.
+        // Requeue after a failure that is not this mail's fault.
+        // It is recorded only once all mail is on hold.
         if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
             tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
             return Next::Requeue(

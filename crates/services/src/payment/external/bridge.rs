@@ -89,7 +89,7 @@ impl Bridge {
         if *call == LinkCall::Open {
             add_order(&mut body, &Cart::of(order), buyer);
         } else if *call == LinkCall::Release {
-            // It is a field and not an action, so that bridges which do not know it still answer.
+            // `release` is a field rather than an action, so that bridges that do not know it still respond.
             body["release"] = true.into();
         }
         let reply = self.send(request.permit, &body).await?;

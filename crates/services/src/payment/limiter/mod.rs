@@ -22,7 +22,7 @@ const HEADROOM: f64 = 0.97;
 const SLOW_DOWN: f64 = 0.7;
 /// What each second without a 429 multiplies the rate by.
 const RECOVERY: f64 = 1.05;
-/// Above this, spacing is finer than the timer.
+/// Above this rate, requests are not paced, because the gap between them is below the timer's resolution.
 const RATE_MAX: f64 = 2_000.0;
 /// How long an endpoint rests after a 429, at least and by default at most. A longer `Retry-After`
 /// holds for the call that got it.
@@ -119,7 +119,7 @@ impl Limiter {
     /// Returns a permit that goes ahead of all waiting calls, once the concurrency limit allows it. Its
     /// requests are as urgent as those of buyers.
     pub(super) async fn next_permit(&self) -> Permit<'_> {
-        // It counts from now on, so the next call that ends is not replaced.
+        // Take the permit before waiting, so that no other call gets the next free slot.
         let permit = self.permit(CallKind::Confirm);
         let running = || self.running.iter().map(|it| it.load(Relaxed) as u64).sum::<u64>();
         while running() > self.limits.concurrency {
@@ -268,7 +268,7 @@ impl Pace {
         }
         let rate = self.rate(now);
         if rate <= RATE_MAX {
-            // After a 429 the real limit is not known, so nothing bounds a burst.
+            // After a 429 the real limit is unknown, so allow only a much smaller catch-up burst.
             let catch_up = if rate < self.limit { CATCH_UP / 10 } else { CATCH_UP };
             self.next += (now - self.next).saturating_sub(catch_up) + SECOND.div_f64(rate);
         }

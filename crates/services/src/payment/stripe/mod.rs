@@ -89,7 +89,7 @@ pub(super) struct Stripe {
     mismatches: [AtomicU32; 2],
 }
 
-/// The time at which a secret ends, and the secret.
+/// A webhook secret, as `(expiry, secret)`.
 type WebhookSecret = (Millis, Zeroizing<String>);
 
 /// What Stripe said to a request that it understood.
@@ -128,7 +128,7 @@ impl Gateway for Stripe {
     }
 
     fn lacks_webhook_secret(&self) -> bool {
-        // Replaced secrets have an end, and the current ones have none.
+        // Only replaced secrets expire. Current ones have the expiry `Millis::MAX`.
         self.webhook_secrets.iter().all(|(until, _)| *until < Millis::MAX)
     }
 
@@ -186,7 +186,7 @@ impl Gateway for Stripe {
             Ok(match self.send::<Intent>(request.permit, capture).await? {
                 Ok(intent) => bare_charge(&intent).map_or(Progress::Processing, Progress::Captured),
                 Err((StatusCode::PAYMENT_REQUIRED, error)) => declined(&error),
-                // It is not ready to be captured: a look-up shows why.
+                // The intent is not ready to be captured. A later lookup shows why.
                 Err((_, ApiError { code, .. })) => {
                     if let Some(code) = code.filter(|it| !NOT_CAPTURABLE.contains(&it.as_str())) {
                         self.http.notes.refused("capture", &code, request.permit);
@@ -240,7 +240,7 @@ impl Gateway for Stripe {
             let cancel = Outgoing::post("cancel", &path, Content::Nothing);
             let intent = match self.send::<Intent>(request.permit, cancel).await? {
                 Ok(intent) => Some(intent),
-                // It was canceled before, or captured.
+                // The intent was already canceled or captured, so read it to find out which.
                 Err(_) => self.intent(request.permit, id).await?,
             };
             match intent.filter(|intent| intent.status != "canceled") {

@@ -14,7 +14,8 @@ pub(super) const DECLINED: &[&str] = &[
     "EXCEED_MAX_ONE_TIME_WITHDRAW_AMOUNT",
     "EXCEED_MAX_PAYMENT_AMOUNT",
     "FDS_ERROR",
-    // Not a wrong setting: a browser that sends somebody else's payment key gets it too.
+    // This does not imply a wrong setting:
+    // Toss also returns it if a browser sends somebody else's payment key.
     "FORBIDDEN_REQUEST",
     "INVALID_ACCOUNT_INFO_RE_REGISTER",
     "INVALID_AUTHORIZE_AUTH",

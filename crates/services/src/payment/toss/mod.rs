@@ -264,7 +264,8 @@ impl Gateway for Toss {
                         order_number: None,
                         shop: None,
                     };
-                    // With more than one transaction, only the payment says what is left.
+                    // With several transactions, the remaining amount is unknown until the payment
+                    // itself is read.
                     let entry = listing.entry(found.payment_key.clone());
                     entry.and_modify(|listed| listed.kept = None).or_insert(listed);
                 }

@@ -24,9 +24,9 @@ pub(super) struct Payment {
     pub(super) status: String,
     pub(super) currency: String,
     total_amount: i64,
-    /// What was not given back.
+    /// The amount that has not been refunded.
     balance_amount: i64,
-    /// The part of that which has no tax.
+    /// The tax-free part of `balance_amount`.
     pub(super) tax_free_amount: Option<i64>,
     cancels: Option<Vec<Cancel>>,
     pub(super) virtual_account: Option<IgnoredAny>,
@@ -51,7 +51,7 @@ pub(super) struct ErrorBody {
     pub(super) code: String,
 }
 
-/// Money that moved, in a list.
+/// One entry of Toss's transaction list.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Transaction {

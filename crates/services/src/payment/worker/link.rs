@@ -69,7 +69,8 @@ impl ProviderCall<'_> {
         };
         let answer = if matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll) {
             let response = shop.ask(&request).await?;
-            // The list of changed orders may have brought a newer state while this response was on its way.
+            // Discard the response if polling the changed orders recorded a newer state while it
+            // was in flight.
             if self.has_same_report(number, link) { Some(response) } else { None }
         } else {
             self.begun(Box::pin(shop.ask(&request))).await?

@@ -87,7 +87,7 @@ fn tls_error<'e>(error: &'e (dyn std::error::Error + 'static)) -> Option<&'e rus
     if let Some(found) = error.downcast_ref() {
         return Some(found);
     }
-    // The source of an I/O error is not what it wraps, but the source of that.
+    // `io::Error::source` skips the error that it wraps, so use `get_ref` to reach that one.
     match error.downcast_ref().and_then(io::Error::get_ref) {
         Some(wrapped) => tls_error(wrapped),
         None => tls_error(error.source()?),

@@ -56,10 +56,10 @@ pub struct Client {
     pool: Pool<HttpsConnector<HttpConnector>, Full<Bytes>>,
     /// URLs without a slash at the end.
     nodes: Vec<String>,
-    /// The place of the one that is asked.
+    /// The index in `nodes` of the node that requests go to.
     current: AtomicUsize,
     token: Option<String>,
-    /// Instead of the token, which is then only for outages.
+    /// The login session. If present, it replaces `token`, which is then used only during outages.
     session: Option<Mutex<StoredSession>>,
     limit: Duration,
     interventions: Interventions,
@@ -75,7 +75,7 @@ pub struct Response {
     pub headers: HeaderMap,
     /// The body; null if empty.
     pub body: Value,
-    /// The same as it came.
+    /// The raw body, as it was received.
     bytes: Bytes,
     /// Whether the request was a write.
     is_write: bool,
@@ -272,7 +272,7 @@ impl Client {
         };
         let mut stored = session.lock().await;
         let mut response = self.send_in(request, &stored).await?;
-        // What another process has kept may have expired as well.
+        // Try twice, because a token that another process has saved may have expired as well.
         for _ in 0..2 {
             // A wrong password in the body says nothing about the token, and each try is counted.
             if response.status != StatusCode::UNAUTHORIZED || response.has_code(Code::LoginRefused)
@@ -286,7 +286,7 @@ impl Client {
             }
             response = self.send_in(request, &stored).await?;
         }
-        // The login may be newer than data that was put back, or its user may have lost their role.
+        // A login is also refused if it is newer than restored data, or if its user has lost their role.
         let is_login_refused = response.has_code(Code::RevisionNotReached)
             || [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&response.status);
         if is_login_refused
@@ -541,7 +541,7 @@ fn encode(
 fn connector(config: ClientConfig) -> HttpsConnector<HttpConnector> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
-    // Of a machine that is gone; then the next node is asked.
+    // Time out when connecting to a machine that is down, so that the next node is tried.
     tcp.set_connect_timeout(Some(CONNECT_LIMIT));
     let builder = HttpsConnectorBuilder::new().with_tls_config(config).https_or_http();
     builder.enable_http1().wrap_connector(tcp)

@@ -7,7 +7,7 @@ use firstcome_api_types::operation::{Call, Operation};
 use super::{Client, Response};
 use crate::output;
 
-/// What a refused session is told.
+/// The advice that is added to the error when a session is refused.
 pub(super) const ADVICE: &str = "\n  if no node has a leader, the master key works for doctor, \
     backup save and the other tools of `firstcome manual runbook/no-leader`: pass --key-file FILE";
 

@@ -113,7 +113,8 @@ fn can_export(v: &Visit) -> bool {
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let batch = Batch::entered(v).await?;
     if batch.orders.is_empty() {
-        // Reloading the page of new slips ends here, because their orders are marked by then.
+        // Reloading a page of new packing slips gets here, because its orders are already marked as
+        // being packed.
         let was_printing =
             batch.request.action == BatchAction::Print && batch.filter.has("packed=false");
         let body = html! {

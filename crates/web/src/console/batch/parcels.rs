@@ -25,7 +25,7 @@ pub(super) async fn slips(v: &Visit, batch: Batch, can_export: bool) -> Result<P
     for orders in batch.orders.chunks(ORDERS_MAX).take(SLIPS_MAX / ORDERS_MAX) {
         match batch.send(v, orders, false).await {
             Ok(body) => results.extend(body.results),
-            // The orders so far are marked, so their slips must be shown.
+            // The orders processed so far are already marked as being packed, so their slips must be shown.
             Err(error) if is_passing(&error) || !results.is_empty() => break,
             Err(error) => return Err(error),
         }
@@ -70,7 +70,8 @@ pub(super) async fn courier_file(v: &Visit, batch: Batch) -> Result<Page, PageEr
     for orders in batch.orders.chunks(ORDERS_MAX) {
         let body = match batch.send(v, orders, false).await {
             Ok(body) => body,
-            // Some orders may be marked without a file, so the next attempt must take those too.
+            // Some orders may already be marked although no file was delivered, so the retry must
+            // include them.
             Err(error) if is_passing(&error) => {
                 return Ok(left_out_page(v, &batch, &checked, true));
             }

@@ -32,7 +32,8 @@ pub(super) async fn confirmation(v: &Visit, batch: Batch) -> Result<Page, PageEr
     let blocked: BTreeSet<_> =
         results.iter().filter_map(|it| it.blocked_customer_id.as_ref()).collect();
     let causes: BTreeSet<_> = results.iter().flat_map(|result| &result.interventions).collect();
-    // An order that staff were told is left out must stay out, even if it fits by the time of its step.
+    // An order that staff were told is excluded stays excluded, even if it becomes eligible before
+    // it is processed.
     let mut confirmed =
         batch.narrowed(&results, |it| it.left_out.is_none() || it.blocked_customer_id.is_some());
     confirmed.is_confirmed = true;

@@ -73,7 +73,7 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
                 edit.form(v, v.form_value("version"), v.form_value(SHOWN))
             }))
         }
-        // This step has only the changed fields, so the form takes the others from the new version.
+        // The confirmation step submits only the changed fields, so fill in the others from the new version.
         Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
             problem.body.detail = Some(text!(v, "refusal-changed-kept"));
             let form = || html! { (edit.changes_by_others(v)) (edit.form(v, &edit.version, &edit.shown())) };

@@ -17,7 +17,7 @@ use crate::visit::Visit;
 
 const SALE_TERMS: [&str; 6] =
     ["price", "per_customer_limit", "pay_within_seconds", "opens_at", "closes_at", "ships_from"];
-/// What the holders of a reminder hear about.
+/// The sale fields whose changes are announced to buyers who have booked a reminder.
 const PLAN: [&str; 4] = ["price", "opens_at", "opening", "ships_from"];
 const PRODUCT_TERMS: [&str; 4] = ["ships_from", "no_shipping", "returnable", "cancel_until"];
 

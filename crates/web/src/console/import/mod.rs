@@ -36,7 +36,7 @@ const KINDS: [(&str, &Operation); 3] = [
 ];
 /// The choices of the API's `same_name`. The first is its default.
 const SAME_NAME: [&str; 3] = ["refuse", "update", "create"];
-/// Each upload is in memory until it is answered.
+/// Limits concurrent uploads, because each stays in memory until its response is sent.
 static UPLOADS: Semaphore = Semaphore::const_new(4);
 
 pub(super) fn forms(v: &Visit) -> Markup {
@@ -123,7 +123,8 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
                 @if let Some(value) = publish { (form::hidden("publish", value)) }
                 (upload.carried()) (content)
                 @if what != "statements" { (settings) }
-                // A CAMT file has no columns, and a statement's are seldom wrong.
+                // Collapse a statement's column settings, which are rarely wrong.
+                // A CAMT file has no columns to show.
                 @else if !outline.columns.is_empty() { details open[is_wrong] { summary { (text!(v, "console-statement-settings")) } (settings) } }
             }
         }

@@ -20,7 +20,7 @@ pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
         let mut place = error.pointer.split('/').skip(2);
         let line = place.next();
         let column = place.next();
-        // The page has the inputs that this advice points to.
+        // Drop the API's hint about column mapping, because this page has its own inputs for that.
         let detail = error.detail.trim_end_matches(MAPPING_HINT);
         [or_dash(line), or_dash(column.map(|name| html! { code { (name) } })), cell(detail)]
     });

@@ -12,7 +12,7 @@ use firstcome_i18n::text;
 use super::upload::Upload;
 use crate::visit::Visit;
 
-/// Begins the name of the list with a line's choices.
+/// The name prefix of the select field that holds a statement line's choice.
 pub(super) const CHOICE: &str = "line.";
 /// Begins the name of the field in which staff type another order for a line.
 pub(super) const TYPED: &str = "order.";
@@ -104,7 +104,8 @@ pub(super) fn offered(
                 text!(v, "console-statement-reinstate-from-other-sale", order = &name),
             );
         }
-        // Money for a paid order first covers what was waived, so it may not go back.
+        // Extra money for a paid order first covers any waived amount, so the label does not
+        // promise a refund.
         let label = if has_ended {
             text!(v, "console-statement-pay-back", order = &name)
         } else {

@@ -35,7 +35,7 @@ pub(super) fn empty(
         "title" => product.map_or_default(|it| it.name.clone()),
         "units" => product.map_or_default(|it| stocked::proposed(stock::total(it).available)),
         "per_customer_limit" => "1".to_owned(),
-        // Without one, a buyer can cancel and reserve again for as long as they like.
+        // Default to a waitlist: without one, a buyer could cancel and reserve again indefinitely.
         "waitlist" => "true".to_owned(),
         "sale_only" => defaults(v, false).sale_only.to_string(),
         _ => grid::default_name(v, name).unwrap_or_default(),

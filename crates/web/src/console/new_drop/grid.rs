@@ -172,7 +172,7 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
         let images = errors.check(&field, pictures::entered_list(v, &field)).unwrap_or_default();
         let before = cells.len();
         for (&row, size) in rows.iter().zip(&sizes) {
-            // An empty cell is a combination that does not exist, but every size needs a cell.
+            // Skip an empty cell, whose variant does not exist, unless its size has no filled cell at all.
             let is_elsewhere = || columns.iter().any(|at| is_filled(v, &units_field(row, *at)));
             let name = units_field(row, column);
             if !is_filled(v, &name) && (is_elsewhere() || column != columns[0]) {

@@ -75,7 +75,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         }
     } else {
         if v.path().starts_with("/console/drops") {
-            // This path promises a new product, and the request is refused where there can be none.
+            // This path promises a new product, which needs `ShopProfile`. Below that level, this call fails.
             v.send(op::get_shop()).await?;
         }
         let products = v.send(op::list_products().query("limit", 100)).await?.data;
@@ -113,7 +113,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) => return Ok(again(&problem, v.form_value("key"), None)),
         plan => plan?,
     };
-    // A form that is sent again finds its own draft, which opens when the form says.
+    // A resubmitted form is allowed to find its own draft, which has the same opening time.
+    // Refuse any other draft.
     let draft = existing.as_ref().and_then(repeat::draft);
     if let Some(draft) = draft.filter(|it| rfc3339::parse(&it.opens_at) != Some(plan.opens_at)) {
         return Ok(refused_for(v, draft));
@@ -129,7 +130,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         && sale.draft
         && sale.id != draft.id
     {
-        // That draft came from another form with the same opening.
+        // The existing draft belongs to another form with the same opening time, so close the sale
+        // just created.
         v.send(op::close_sale(&sale.id)).await?;
         return Ok(refused_for(v, draft));
     }
@@ -143,7 +145,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
             }
             Ok(again(&problem, &new_key(), created.as_deref()))
         }
-        // The error page sends the same form again.
+        // The error page resubmits the same form, with the same key.
         Err(error) => Err(error),
     }
 }
@@ -173,7 +175,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
         return Err(PageError::Refused(Box::new(problem)));
     }
     if !is_new && !has_sale && !plan.restocks && matches!(plan.units, Units::New(_)) {
-        // The new variants are created with their units, which buyers must not get, even for a moment.
+        // Set `sale_only` first: new variants are created with stock, which buyers could otherwise
+        // order at once.
         set_flags(v, &product, version, None, plan.sale_only).await?;
     }
     let variants = match &plan.units {
@@ -213,7 +216,7 @@ async fn create_variants(
     for (position, Cell { options, units, price, images }) in cells.iter().enumerate() {
         let in_sale =
             |product_id| NewSaleVariant { product_id, units: *units, price: price.clone() };
-        // After a refusal, the form has a new key, but an existing product keeps what it got.
+        // Reuse a variant that an earlier, refused submission created: the new key would not deduplicate it.
         if let Some(made) = product.variants.iter().find(|it| !is_new && it.options == *options) {
             variants.push(in_sale(made.id.clone()));
             continue;

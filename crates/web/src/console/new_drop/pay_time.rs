@@ -7,5 +7,5 @@ pub(super) const PAY_UNIT: Field = Field("pay_unit", Kind::Pick(&["minutes", "ho
 /// The choices of [`PAY_UNIT`], each with its length in seconds.
 pub(super) const PAY_UNITS: [(&str, i64); 3] =
     [("minutes", 60), ("hours", 3_600), ("days", 86_400)];
-/// A form may send this in place of the two above.
+/// The time to pay in seconds, which a form may send instead of a number and a unit.
 pub(super) const PAY_SECONDS: Field = Field("pay_within_seconds", Kind::Number);

@@ -28,7 +28,7 @@ use crate::visit::Visit;
 
 /// For a new product, an opening within the last minute does not count as past.
 const NEW_OPENED_AGO_MAX_MS: i64 = 60_000;
-/// For an existing product, the limit is the API's.
+/// How far in the past an existing product's sale may open. This is the API's own limit.
 const OPENED_AGO_MAX_MS: i64 = 86_400_000;
 /// Further ahead than five years is a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
@@ -51,7 +51,7 @@ pub(super) enum Units {
 pub(super) enum Subject {
     /// It is created as a draft, whatever the form says.
     New(Box<NewProduct>),
-    /// Its id.
+    /// An existing product, by its id.
     Existing(String),
 }
 
@@ -60,7 +60,7 @@ pub(super) enum Subject {
 pub(super) struct Plan {
     pub(super) subject: Subject,
     pub(super) units: Units,
-    /// For existing variants.
+    /// The picture changes for existing variants.
     pub(super) pictures: colours::Changes,
     /// Whether the product ends up as a draft; `None` leaves an existing one as it is.
     pub(super) draft: Option<bool>,
@@ -80,7 +80,7 @@ pub(super) struct Plan {
     pay_within_seconds: Option<i64>,
     disclosure: DisclosureBody,
     waitlist: bool,
-    /// Further members of the sale.
+    /// The admission fields to add to the request that creates the sale.
     admission: Map<String, Value>,
 }
 
@@ -275,7 +275,7 @@ fn first_day(
         errors.add(SHIPS_FROM.0, text!(v, "drop-date-or-stock"));
     }
     if is_in_stock && product.ships_from.as_deref().is_some_and(|day| is_ahead(v, day)) {
-        // Without a day of its own, the sale would be a pre-order like its product.
+        // Set the shipping date to today, or the sale would inherit its product's pre-order date.
         let rendered_at = rfc3339::parse(v.form_value("now")).unwrap_or(now);
         return Some(rfc3339::format_date(Date::of(rendered_at)));
     }

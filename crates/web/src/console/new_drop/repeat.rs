@@ -44,7 +44,7 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         waitlist,
         pickup_instructions,
         variants,
-        // These are copied below, in the form's own words. The day on which entries open is a date.
+        // These are converted to the form's own fields below, except the date on which entries open.
         opening: _,
         admit_per_second: _,
         limit_by: _,
@@ -53,7 +53,7 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         opens_at: _,
         closes_at: _,
         ships_from: _,
-        // These are no terms, but say what has become of that sale.
+        // These describe the earlier sale's identity and state, not its terms, so they are not copied.
         object: _,
         id: _,
         product_id: _,

@@ -152,7 +152,8 @@ pub(super) fn price_inputs(
 ) -> Markup {
     let variants = offered(product);
     if !v.shop.level.has(Feature::RepeatedDrops) {
-        // Below that level, a sale is created with one price.
+        // Without `RepeatedDrops`, a sale is created with a single price, so warn that variant
+        // prices are lost.
         let is_lost = variants.iter().any(|(_, it)| !value(&price_field(&it.id)).is_empty());
         return html! { @if is_lost { p.waiting { (text!(v, "drop-own-prices-lost")) } } };
     }

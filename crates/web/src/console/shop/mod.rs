@@ -70,7 +70,7 @@ const PAGES: &[Field] = &[
 
 /// The shipping rules, which have inputs of their own.
 const SHIPPING: Field = Field("shipping", Given);
-/// So have the languages.
+/// The shop's languages, which have inputs of their own.
 const LANGUAGES: Field = Field("languages", Given);
 
 /// The pages: the word for each tab, and its path.

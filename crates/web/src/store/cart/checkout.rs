@@ -111,7 +111,7 @@ pub(in crate::store) async fn follow(v: &Visit, order: &OrderBody) -> bool {
         let Ok(items) = load(v).await else { return false };
         for line in &order.lines {
             let target = line.sale_id.as_ref().unwrap_or(&line.product_id);
-            // What is no longer on offer is refused, and stays out.
+            // Put the line back into the cart. An item that is no longer on offer is refused, and left out.
             is_back |= items.iter().any(|it| it.target_id == *target)
                 || set(v, target, line.quantity).await.is_ok();
         }

@@ -16,7 +16,7 @@ const COUNTDOWN_MS_MAX: i64 = 2 * 60 * 60 * 1_000;
 /// Renders the top of an unpaid order's page: the held items, the time left and the checkout steps.
 pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     let Some(first) = order.lines.first() else { return html! {} };
-    // It works without its picture.
+    // Ignore a failure to load the product, because the section also works without its picture.
     let product = load::product(v, &first.product_id).await.ok();
     let is_free = is_free(v, order);
     let needs_address = order.address_required;

@@ -20,7 +20,7 @@ pub(super) fn exists(order: &OrderBody) -> bool {
     match order.status {
         _ if order.external => false,
         OrderStatus::PaymentPending | OrderStatus::Expired | OrderStatus::PaymentFailed => false,
-        // Money that came too late, or was too little, paid for nothing.
+        // A canceled order has a receipt only if it was paid. A late or short payment does not count.
         OrderStatus::Canceled => {
             order.paid_at.is_some()
                 || (order.number.is_none() && !order.payment.captures.is_empty())

@@ -56,7 +56,8 @@ impl Step {
 
     fn is_offered(self, order: &OrderBody) -> bool {
         order.allows(&match self {
-            // The rules let a program cancel an order that is being packed, but the storefront only asks.
+            // The API lets a client cancel an order that is being packed, but the storefront only
+            // requests it.
             Self::Cancel if order.packed_at.is_some() => OrderAction::RequestCancellation,
             Self::Cancel => OrderAction::Cancel,
             Self::Receive => OrderAction::Confirm,

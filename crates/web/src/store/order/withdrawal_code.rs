@@ -17,7 +17,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// The first step.
+/// Shows the first step of a withdrawal by code: the form that asks for the e-mail address.
 pub(in crate::store) fn ask(v: &Visit) -> Result<Page, PageError> {
     v.shop
         .offers(op::withdraw_with_code::OPERATION)

@@ -41,7 +41,7 @@ pub(in crate::store) async fn product(v: &Visit, id: &str) -> Result<Page, PageE
     }
     let sales = product.sales.as_deref().unwrap_or_default();
     let is_for_sale = product.status == Availability::Available && !product.sale_only;
-    // If only a sale has its units, buyers get the page of that sale.
+    // If the product can be bought only through a sale, preview that sale's page, as buyers would see it.
     if let Some(sale) = sales.iter().min_by_key(|it| &it.opens_at).filter(|_| !is_for_sale) {
         return Ok(Page::Redirect(preview_of(&sale.id)));
     }

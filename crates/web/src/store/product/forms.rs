@@ -112,7 +112,8 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
 fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let can_buy = !offer.must_wait();
     html! {
-        // The page asks for a missing size itself, which a browser's own message would prevent.
+        // `novalidate`: the page prompts for a missing size itself, and browser validation would
+        // preempt that.
         form.buy method="post" action="/orders" novalidate {
             (picker(v, product, offer, country))
             (order_fields(v, product, offer))

@@ -36,7 +36,7 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
             None => sets.push((variant.images, vec![variant.id])),
         }
     }
-    // Until a variant is chosen, a product without pictures shows those of its first.
+    // Until a variant is chosen, a product without pictures shows those of its first variant.
     let first = offer.variants.first().filter(|_| product.image_url.is_none());
     let shown = offer.shown().or(first).map_or_default(|it| it.images);
     let ids = sets.iter().find(|set| set.0 == shown).map(|set| set.1.join(" "));

@@ -168,7 +168,7 @@ async fn sale_page_choosing(
             }
         }
     };
-    // A reload would empty the form of a draw.
+    // Reload automatically only while no form is usable, because a reload would clear a draw's entry form.
     let is_waiting =
         offer.is_early() || offer.entries_open_at.is_some() || sale.state == SaleState::Paused;
     Ok(Page::Html(HtmlPage {
@@ -207,7 +207,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
     let is_offered = product.status != Availability::Discontinued && !product.sale_only;
     let country = v.shop.home_country().code();
-    // The script replaces the forms only when this changes.
+    // The page's script replaces the forms only when this `data-live` version changes.
     let sales_shown: Vec<_> = sales.iter().map(|sale| polling::version(v, sale, product)).collect();
     let shop = (v.shop.details.version, v.shop.pay_within_seconds);
     let version = offer.version(&(product.version, &product.status, shop, sales_shown));
@@ -257,7 +257,8 @@ fn page(
 ) -> HtmlPage {
     let is_gone = offer.is_sold_out || offer.variants.iter().any(|it| it.is_gone);
     let body = html! {
-        // Without script, a shared page cannot know that its reader holds the last unit.
+        // Without JavaScript, a shared page cannot tell that its reader holds the last unit, so
+        // link to their orders.
         @if is_gone { noscript { p.successor { a href="/orders" { (text!(v, "unfinished-without-script")) } } } }
         article.product { (gallery::of_offer(v, product, offer)) (panel) }
     };

@@ -60,7 +60,7 @@ pub(super) struct Variant<'a> {
     /// The variant's own pictures. If it has none, the product's pictures are shown.
     pub(super) images: &'a [ProductImageBody],
     pub(super) is_gone: bool,
-    /// Of general stock: whether a sale has units of it.
+    /// For general stock: whether a sale has units of this variant.
     pub(super) is_in_sale: bool,
 }
 

@@ -49,7 +49,7 @@ pub(super) fn picker<'a>(
                 label.swatch {
                     input type="radio" name=(AMONG) value=(ids.join(" ")) checked[shown.is_some_and(|it| ids.contains(&it.id))];
                     span { (colour.unwrap_or_default()) }
-                    // Without script, other pictures need another page.
+                    // Without JavaScript, showing this colour's pictures takes a link to another page.
                     @if variants.first().is_some_and(|it| offer.has_other_pictures(it)) {
                         noscript { a href=(offer.url(v, *colour)) aria-label=[colour] {} }
                     }

@@ -25,7 +25,8 @@ pub(super) fn of(v: &Visit, title: &str, product: &ProductBody, offer: &Offer<'_
     }
     let data = structured_data(v, product, offer, summary.as_deref());
     let price = offer.price_text(v);
-    // Some apps show only the title, and search engines do not use it.
+    // Add the price to the preview title, because some apps show nothing else.
+    // Search engines ignore this title.
     let title = Some(format!("{title} · {price}"));
     let parts = [offer.sale.map(|sale| timing(v, sale)), summary, Some(price)];
     let description = Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" · "));

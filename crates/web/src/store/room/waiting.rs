@@ -46,7 +46,7 @@ pub(super) async fn view(
         (false, true) => &not_drawn,
         (false, false) => &title,
     };
-    // A turn is mailed to the address of an account, which a customer from another issuer does not have.
+    // Promotions are announced by mail, but a customer from an external issuer has no e-mail address here.
     let gets_mail =
         !is_undrawn && v.send(op::get_me().local()).await.is_ok_and(|it| it.email.is_some());
     let content = html! {

@@ -29,7 +29,7 @@ use crate::command::backup::source::{ArchiveArgs, Source};
 use crate::command::init::usage;
 use crate::password;
 
-/// More than the head of a backup.
+/// How much of a backup to download in order to read its whole header.
 const HEAD_BYTES: u64 = 65 << 10;
 /// If this many backups fail for temporary reasons, the bucket itself is failing.
 const TEMPORARY_FAILURES_MAX: usize = 3;
@@ -138,7 +138,8 @@ impl<'a> BucketSource<'a> {
         let files = ShopFiles { bucket: &self.bucket, shop: &shop };
         let highest = backups.iter().map(|it| it.incarnation).max().unwrap_or(0);
 
-        // The key that authenticates the claims is in the backups, so the first choice is a guess.
+        // Verifying the claims needs a key from a backup, so first guess the
+        // incarnation from unverified claims.
         let claims = files.claims(None).await.map_err(|error| self.failed(&error))?;
         let has_backup =
             |incarnation: &u32| backups.iter().any(|it| it.incarnation == *incarnation);
@@ -147,7 +148,7 @@ impl<'a> BucketSource<'a> {
         let (source, (data, id)) = self.restore_history(files, &backups, guess, staging).await?;
         let keyring = data.read(|rows| rows.get::<Keyring>(()))?.zip(self.key_file.keys());
         let own = keyring.and_then(|(row, keys)| ClusterKeys::of(&unwrap_all(keys, &row)?));
-        // The caller reports a key file that does not fit.
+        // If the key file does not match, return the data anyway: the caller reports the mismatch.
         let Some(own) = own else { return Ok((source, (data, id))) };
         let claims =
             files.claims(Some(&own.fairness)).await.map_err(|error| self.failed(&error))?;
@@ -191,7 +192,8 @@ impl<'a> BucketSource<'a> {
                     self.require_no_better_backup(backup, &candidates, &data)?;
                     return Ok((source, (data, id)));
                 }
-                // The backup may be a clone's, and lie on another line than the log after it.
+                // The backup may come from a clone whose history diverges from
+                // the log, so try the next backup.
                 Err(error) if Exit::of(&error) == Exit::Corrupt && source.archive.is_some() => {
                     misfits.push(error);
                 }
@@ -232,7 +234,8 @@ impl<'a> BucketSource<'a> {
         if !target.is_before(0, Some(backup.time)) {
             return Ok(true);
         }
-        // The name has the time of the upload, which may be later than the last change in it.
+        // The file name has the upload time, which may be after the backup's
+        // last change, so read the header.
         let Some(source) = self.head(backup, dir).await? else { return Ok(false) };
         Ok(!target.is_before(0, Some(Millis::new(source.head.log_time_ms))))
     }

@@ -42,7 +42,8 @@ impl BucketSource<'_> {
                 None => unknown.push((id, backups)),
             }
         }
-        // If nothing else fits, the restore of a shop without a readable backup says what is wrong.
+        // If no shop matches, pick one without a readable backup, so that
+        // its restore reports the real error.
         if fitting.is_empty() {
             fitting.extend(unknown.pop());
         }
@@ -63,7 +64,7 @@ impl BucketSource<'_> {
                     "warning: these are the backups of a copy that was made for a rehearsal",
                 );
             }
-            // Such a backup may be this shop's, so it must not be overlooked if it is the newest.
+            // An unidentified backup may belong to this shop and be the newest, so keep it as a candidate.
             backups.extend(unidentified);
             return Ok((id, backups));
         }

@@ -290,7 +290,7 @@ fn price_warning(
     product: &Product,
     includes_tax: bool,
 ) -> Option<CheckoutFinding> {
-    // Our price then lacks a tax whose rate we do not know.
+    // Skip the comparison: their price includes a tax that ours excludes, and we do not know its rate.
     if sale.adds_tax && includes_tax {
         return None;
     }

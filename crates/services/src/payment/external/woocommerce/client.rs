@@ -178,7 +178,7 @@ impl Client {
                 return self.response(permit, &reply);
             }
         };
-        // This has an incident of its own, which the next successful read does not clear.
+        // A refused write gets its own incident, so that the next successful read does not clear it.
         notes.refused(WRITE, code, permit);
         Err(CallError { code, kind })
     }
@@ -262,7 +262,8 @@ impl Client {
             return Err(UNREADABLE);
         };
         if !status.is_success() {
-            // A warning of PHP may have kept the HTTP client from finding the explanation.
+            // Extract the explanation again, because a PHP warning in the body may have hidden it
+            // from the HTTP client.
             permit.set_explanation(explanation::of(&body));
         }
         notes.worked(REPLY);

@@ -131,7 +131,8 @@ impl WooCommerce {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
             return match self.find_marked(request.permit, &marker(request)).await {
-                // Such a shop was given no link, so there is nothing to close or to read.
+                // No link was ever created in a shop that is too old, so there is nothing to close
+                // or to read.
                 Err(error) if error.code == TOO_OLD.code && request.call != LinkCall::Open => {
                     Ok(None)
                 }

@@ -118,7 +118,8 @@ async fn poll_changes(
             break;
         }
     }
-    // The clocks may differ either way.
+    // The shop's clock may be ahead of ours or behind it, so continue from the earliest time, less
+    // an overlap.
     Ok(since.max(newest.min(began).min(first_open) - OVERLAP_MS))
 }
 
