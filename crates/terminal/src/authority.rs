@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use firstcome_input::secret;
 use firstcome_raft::NodeCertificate;
-use firstcome_services::certificate::{API_NAME, certificate_validity};
+use firstcome_services::certificate::{API_NAME, certificate_validity, new_key};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use time::{Duration, OffsetDateTime};
@@ -55,7 +55,7 @@ pub fn init(dir: &Path, days: u16) -> anyhow::Result<Issued> {
     }
     let made = DirBuilder::new().recursive(true).mode(0o700).create(dir);
     made.with_context(|| format!("cannot create {}", dir.display()))?;
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let mut params = params(&name_of(&key), Vec::new(), days)?;
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
@@ -91,7 +91,7 @@ pub fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result<Issued
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages = usages;
     params.use_authority_key_identifier_extension = true;
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     save(dir, &name, &params.signed_by(&key, &issuer)?, &key, params.not_after)
 }
 
@@ -183,6 +183,15 @@ fn save(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_issued_certificate_gets_a_p256_key() {
+        let dir = tempfile::tempdir().unwrap();
+        init(dir.path(), 9).unwrap();
+        issue(dir.path(), Holder::Node { id: 1, hosts: &[] }, 9).unwrap();
+        let pem = std::fs::read_to_string(dir.path().join("node-1.key")).unwrap();
+        assert_eq!(KeyPair::from_pem(&pem).unwrap().algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    }
 
     #[test]
     fn a_renewed_certificate_keeps_its_hosts() {

@@ -26,7 +26,7 @@ const KID: &str = "shop-1";
 
 /// Makes a key pair in `dir`.
 pub fn keys(dir: &Path) -> Result<(), Box<dyn Error>> {
-    let der = rcgen::KeyPair::generate()?.serialize_der(); // P-256 by default.
+    let der = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_der();
     let mut new = fs::OpenOptions::new();
     new.write(true).create_new(true).mode(0o600).open(dir.join("shop.der"))?.write_all(&der)?;
 

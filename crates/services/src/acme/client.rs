@@ -16,6 +16,7 @@ use instant_acme::{
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
+use crate::certificate::signing_request;
 use crate::outbound::{self, Connection, WebUrl};
 
 const REQUEST_TIME: Duration = Duration::from_secs(20);
@@ -133,7 +134,9 @@ impl Client {
                 return Err(challenge_error(&mut order).await.unwrap_or(general).into());
             }
         }
-        let key = Zeroizing::new(order.finalize().await.map_err(error_after_challenge)?);
+        let (key, request) = signing_request(name).map_err(|error| Error::Other(error.into()))?;
+        let key = Zeroizing::new(key.serialize_pem());
+        order.finalize_csr(&request).await.map_err(error_after_challenge)?;
         let chain = order.poll_certificate(&POLLING).await.map_err(error_after_challenge)?;
         Ok(format!("{chain}\n{}", *key).into())
     }

@@ -5,6 +5,7 @@
 
 mod by_name;
 mod files;
+mod key;
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
@@ -24,6 +25,8 @@ use self::by_name::BrowserCertificates;
 use self::files::ApiCertificate;
 pub(crate) use self::files::Issued;
 pub use self::files::{TlsFiles, certificate_validity};
+pub use self::key::new_key;
+pub(crate) use self::key::signing_request;
 
 /// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
 pub const API_NAME: &str = "api.firstcome.internal";

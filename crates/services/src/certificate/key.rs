@@ -1,0 +1,32 @@
+//! The keys of the certificates that the shop orders or issues.
+
+use rcgen::{CertificateParams, DistinguishedName, KeyPair, PKCS_ECDSA_P256_SHA256};
+
+/// Generates an ECDSA key on the curve P-256.
+///
+/// A node signs with it in every full TLS handshake, which is a large part of the cost of an opening. The
+/// libraries default to P-384, whose signatures take several times as long.
+pub fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
+}
+
+/// Generates a key, and returns it with a certificate signing request for `name` in DER.
+pub(crate) fn signing_request(name: &str) -> Result<(KeyPair, Vec<u8>), rcgen::Error> {
+    let key = new_key()?;
+    let mut params = CertificateParams::new([name.to_owned()])?;
+    // An authority would take the library's placeholder for a second name.
+    params.distinguished_name = DistinguishedName::new();
+    let request = params.serialize_request(&key)?.der().to_vec();
+    Ok((key, request))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_ordered_certificate_gets_a_p256_key() {
+        let (key, _) = signing_request("shop.example").unwrap();
+        assert_eq!(key.algorithm(), &PKCS_ECDSA_P256_SHA256);
+    }
+}
