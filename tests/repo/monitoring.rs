@@ -30,7 +30,10 @@ fn monitoring_names_only_metrics_that_a_cluster_has() {
     texts.push(read(ALERTS));
     // Elsewhere, such words are also crates, cookies and packages.
     let is_for_operators = |page: &&PathBuf| {
-        ["docs/operate", "docs/reference", "docs/runbook"].iter().any(|it| page.starts_with(it))
+        let folders = ["docs/operate", "docs/runbook"];
+        let references = ["traffic.md", "restore-rules.md", "cluster-rules.md"];
+        folders.iter().any(|it| page.starts_with(it))
+            || references.iter().any(|it| page.ends_with(it))
     };
     texts.extend(pages().iter().filter(is_for_operators).map(read));
     let wanted: BTreeSet<_> = texts.iter().flat_map(|text| named(text)).collect();
