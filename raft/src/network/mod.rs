@@ -6,6 +6,7 @@
 //! any other frame is decoded.
 
 pub(crate) mod addresses;
+mod algorithms;
 mod append;
 pub(crate) mod certificate;
 pub(crate) mod client;

@@ -31,6 +31,7 @@ use rustls::{
 use tokio::sync::mpsc;
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, TlsStream, rustls};
 
+use super::algorithms::crypto_provider;
 use super::certificate::{self, NodeCertificate, explain};
 use super::incompatible::Incompatibility;
 use super::invited::{self, JoinCall};
@@ -92,7 +93,7 @@ impl InvitationKey {
         limit: Duration,
     ) -> io::Result<TlsStream<TcpStream>> {
         let expected = CertificateDer::from([&PUBLIC_HEAD[..], &member.public].concat());
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = crypto_provider();
         let connector = TlsConnector::from(Arc::new(client(&provider, &self.0, vec![expected])));
         let handshake = connector.connect(server_name(JOINING_PREFIX, member.version), socket);
         within(limit, handshake).await.map(Into::into).map_err(|error| match refusal(&error) {
@@ -119,7 +120,7 @@ impl PeerKeys {
     /// Derives the TLS keys for peer connections from one 32-byte secret per master key version.
     /// The secrets must be used for nothing else.
     pub fn new(secrets: &BTreeMap<u32, [u8; 32]>) -> Self {
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = crypto_provider();
         let keys: BTreeMap<u32, Arc<CertifiedKey>> =
             secrets.iter().map(|(version, secret)| (*version, key_pair(secret))).collect();
         let connector = |version: u32, key: &Arc<CertifiedKey>| {
@@ -139,7 +140,7 @@ impl PeerKeys {
     /// `requests`.
     #[must_use]
     pub fn with_join_calls(self, requests: mpsc::Sender<JoinCall>) -> Self {
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = crypto_provider();
         let config = Arc::new(server(&provider, &self.pairs, JOINING_PREFIX, None));
         Self { join_calls: Some((config, requests)), ..self }
     }

@@ -12,7 +12,6 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use rustls::client::Resumption;
-use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -20,6 +19,7 @@ use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore, Se
 use tokio_rustls::{TlsConnector, rustls};
 use webpki::EndEntityCert;
 
+use super::algorithms::crypto_provider;
 use super::incompatible::Incompatibility;
 
 /// What a node shows to its peers, and which authorities it trusts.
@@ -53,7 +53,7 @@ impl NodeCertificate {
         let id = node_id(own.cert.first()?)?;
         let authorities = Arc::new(authorities);
         let own = Arc::new(SingleCertAndKey::from(own));
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = crypto_provider();
         let mut client = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .expect("the provider has TLS 1.3")

@@ -32,7 +32,8 @@ impl Authority {
         (params.not_before, params.not_after) =
             (date_time_ymd(from, 1, 1), date_time_ymd(to, 1, 1));
         let chain = vec![params.signed_by(&key, &self.0).unwrap().into()];
-        CertifiedKey::from_der(chain, key.into(), &aws_lc_rs::default_provider()).unwrap()
+        CertifiedKey::from_der(chain, key.into(), &rustls::crypto::aws_lc_rs::default_provider())
+            .unwrap()
     }
 
     /// A node that trusts this authority, and shows `own`.
