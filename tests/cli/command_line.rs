@@ -227,6 +227,17 @@ fn the_manual_is_printed_without_a_node_or_a_checkout() {
     ] {
         assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/restore.md"));
     }
+    for (name, section) in [
+        ("sell/stripe", "Stripe"),
+        ("sell/transfers#the-money-arrived-late", "The money arrived late"),
+        ("sell/payments#reviews", "Reviews"),
+    ] {
+        let printed = manual(name);
+        let line = stdout(&printed).lines().position(|it| it.ends_with(&format!("# {section}")));
+        let note =
+            format!("note: see \"{section}\" at line {} of sell/payments", line.unwrap() + 1);
+        assert_eq!(stderr(&printed).trim_end(), note);
+    }
     assert!(stdout(&manual("/docs/errors#sold_out")).contains("### `sold_out`"));
     assert!(stdout(&manual("--quiet")).lines().any(|name| name == "runbook/restore"));
     for (name, advice) in

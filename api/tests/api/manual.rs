@@ -51,6 +51,17 @@ async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
 }
 
 #[tokio::test]
+async fn a_page_lists_its_sections_and_a_folder_leads_to_the_index() {
+    let site = Site::start().await;
+    let page = String::from_utf8(site.get("/manual/sell/payments").send().await.body).unwrap();
+    assert!(page.contains("<a class=\"section\" href=\"#bank-transfers\">Bank transfers</a>"));
+    for folder in ["/manual/sell", "/manual/reference/"] {
+        let reply = site.get(folder).send().await;
+        assert_eq!((reply.status, reply.header("location")), (307, Some("/manual")));
+    }
+}
+
+#[tokio::test]
 async fn the_addresses_of_earlier_releases_lead_to_the_new_pages() {
     let site = Site::start().await;
     let reply = site.get("/manual/sell/stripe").send().await;

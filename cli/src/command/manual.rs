@@ -1,6 +1,6 @@
 //! `firstcome manual`: prints a page of the manual. It needs no node, so it also works when a shop is lost.
 
-use firstcome_manual::{File, Moved};
+use firstcome_manual::{File, Heading, Moved, headings};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
@@ -31,7 +31,20 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
         Format::Json => output::json(&json!({ "name": file.name(), "text": text })),
         Format::Text | Format::Ids => output::line(text.trim_end()),
     }
+    // The note comes last, because the start of a long page has scrolled away.
+    if let Some(Heading { text, line, .. }) = section(wanted, file) {
+        output::remark(format, &format!("see \"{text}\" at line {line} of {}", file.name()));
+    }
     Ok(Exit::Done)
+}
+
+/// Returns the heading that `wanted` names after `#`, or else the one to which its page has moved.
+fn section(wanted: &str, file: &File) -> Option<Heading> {
+    let find = |link: &str| {
+        let (_, anchor) = link.split_once('#')?;
+        headings(file.markdown()?).into_iter().find(|heading| heading.anchor == anchor)
+    };
+    find(wanted).or_else(|| find(Moved::find(wanted)?.to))
 }
 
 /// Finds a file of the manual by its full name, by an earlier name, or by the end of its path, as

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use maud::{DOCTYPE, PreEscaped, html};
 
 use crate::file::File;
-use crate::markdown::links;
+use crate::markdown::{headings, links};
 
 pub(crate) const STYLESHEET_URL: &str = "/manual/manual.css";
 
@@ -30,7 +30,8 @@ static PAGES: LazyLock<Vec<&File>> = LazyLock::new(|| {
     pages
 });
 
-/// Wraps the HTML `body` in a whole document, whose sidebar marks the page with the name `current`.
+/// Wraps the HTML `body` in a whole document, whose sidebar marks the page with the name `current`, and
+/// lists its sections.
 pub(crate) fn document(current: &str, title: &str, body: &str) -> String {
     let is_in = |folders: &[&str], name: &str| folders.iter().any(|it| name.starts_with(it));
     let page = html! {
@@ -57,6 +58,13 @@ pub(crate) fn document(current: &str, title: &str, body: &str) -> String {
                             @for page in PAGES.iter().filter(|page| is_in(folders, page.name())) {
                                 a href=(page.url()) aria-current=[(page.name() == current).then_some("page")] {
                                     (page.title().unwrap_or_default())
+                                }
+                                @if page.name() == current {
+                                    @for section in headings(page.markdown().unwrap_or_default()) {
+                                        @if section.level == 2 {
+                                            a.section href={ "#" (section.anchor) } { (section.text) }
+                                        }
+                                    }
                                 }
                             }
                         }

@@ -16,6 +16,6 @@ mod moved;
 mod serve;
 
 pub use crate::file::File;
-pub use crate::markdown::{anchors, links};
+pub use crate::markdown::{Heading, anchors, headings, links};
 pub use crate::moved::Moved;
 pub use crate::serve::router;

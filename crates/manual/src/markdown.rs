@@ -26,6 +26,10 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
                 events.push(event);
                 event = Event::End(TagEnd::Link);
             }
+            // A browser would otherwise break the line after the dashes of a flag.
+            Event::Code(code) if code.contains("--") => {
+                event = Event::InlineHtml(code_with_flags(code).into());
+            }
             // A placeholder such as `<name>` must stay visible.
             Event::Html(text) | Event::InlineHtml(text) => event = Event::Text(text.clone()),
             _ => {}
@@ -38,29 +42,48 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
     html.replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">")
 }
 
-/// Returns the anchor of each heading, in order. A repeated anchor gets a number, as in `limits-1`.
-pub fn anchors(markdown: &str) -> Vec<String> {
-    let mut anchors = Vec::new();
-    let mut heading = String::new();
-    for event in parse(markdown) {
+/// A heading of a page.
+#[derive(Debug)]
+pub struct Heading {
+    /// What a link to it has after `#`. A repeated anchor gets a number, as in `limits-1`.
+    pub anchor: String,
+    /// Its text, without markup.
+    pub text: String,
+    /// The number of its line in the page, counted from 1.
+    pub line: usize,
+    /// 1 for the title, 2 for a section, and so on.
+    pub level: usize,
+}
+
+/// Returns the headings of a page, in order.
+pub fn headings(markdown: &str) -> Vec<Heading> {
+    let mut headings = Vec::<Heading>::new();
+    let mut text = String::new();
+    for (event, range) in parse(markdown).into_offset_iter() {
         match event {
-            Event::Start(Tag::Heading { .. }) => heading.clear(),
-            Event::Text(text) | Event::Code(text) => heading.push_str(&text),
-            Event::End(TagEnd::Heading(_)) => {
-                let mut slug = heading.to_lowercase().replace(' ', "-");
+            Event::Start(Tag::Heading { .. }) => text.clear(),
+            Event::Text(part) | Event::Code(part) => text.push_str(&part),
+            Event::End(TagEnd::Heading(level)) => {
+                let mut slug = text.to_lowercase().replace(' ', "-");
                 slug.retain(|c| c.is_alphanumeric() || c == '-' || c == '_');
                 let mut anchor = slug.clone();
                 let mut number = 0;
-                while anchors.contains(&anchor) {
+                while headings.iter().any(|earlier| earlier.anchor == anchor) {
                     number += 1;
                     anchor = format!("{slug}-{number}");
                 }
-                anchors.push(anchor);
+                let line = markdown[..range.start].matches('\n').count() + 1;
+                headings.push(Heading { anchor, text: text.clone(), line, level: level as usize });
             }
             _ => {}
         }
     }
-    anchors
+    headings
+}
+
+/// Returns the anchor of each heading, in order.
+pub fn anchors(markdown: &str) -> Vec<String> {
+    headings(markdown).into_iter().map(|heading| heading.anchor).collect()
 }
 
 /// Returns the target of each link and picture, as it is written.
@@ -71,6 +94,19 @@ pub fn links(markdown: &str) -> impl Iterator<Item = String> {
         }
         _ => None,
     })
+}
+
+/// Renders inline code, and marks each flag in it for the stylesheet.
+fn code_with_flags(code: &str) -> String {
+    let markup = maud::html! {
+        code {
+            @for (at, word) in code.split(' ').enumerate() {
+                @if at > 0 { " " }
+                @if word.starts_with("--") { span.flag { (word) } } @else { (word) }
+            }
+        }
+    };
+    markup.into_string()
 }
 
 fn parse(markdown: &str) -> Parser<'_> {
@@ -91,6 +127,15 @@ mod tests {
     fn anchors_drop_punctuation_and_number_repeats() {
         let page = "# Relay, provider's `key_file`\n## Limits\n```\n# comment\n```\n## Limits";
         assert_eq!(anchors(page), ["relay-providers-key_file", "limits", "limits-1"]);
+    }
+
+    #[test]
+    fn flags_in_inline_code_are_marked_and_escaped() {
+        let html = render(File::find("sell/orders").unwrap(), "`show <id> --staff`");
+        assert_eq!(
+            html,
+            "<p><code>show &lt;id&gt; <span class=\"flag\">--staff</span></code></p>\n"
+        );
     }
 
     #[test]

@@ -54,10 +54,18 @@ async fn serve(uri: Uri, mut headers: HeaderMap) -> Response {
         Redirect::temporary(&file.url()).into_response()
     } else if let Some(moved) = Moved::find(uri.path()) {
         Redirect::temporary(&format!("/manual/{}", moved.to)).into_response()
+    } else if is_folder(uri.path()) {
+        Redirect::temporary("/manual").into_response()
     } else {
         headers.remove(header::IF_NONE_MATCH);
         (StatusCode::NOT_FOUND, NOT_FOUND.to_response(headers)).into_response()
     }
+}
+
+/// Returns whether a path such as `/manual/sell` is the folder of some files.
+fn is_folder(path: &str) -> bool {
+    let folder = format!("{}/", path.trim_end_matches('/'));
+    BY_URL.keys().any(|url| url.starts_with(&folder))
 }
 
 /// A file in the form in which it is sent.

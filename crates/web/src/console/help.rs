@@ -10,10 +10,21 @@ use crate::visit::Visit;
 pub(super) fn help_link(v: &Visit) -> Markup {
     let parts: Vec<_> = v.path().split('/').skip(2).collect();
     let page = match parts[..] {
-        ["drops", ..] | ["sales", "new"] => "/manual/sell/first-drop",
-        ["messages", ..] | ["sales" | "products", _, "messages" | "cancellations" | "edit"] => {
-            "/manual/sell/shop#when-plans-change"
+        [] => "/manual/sell/shop#the-console",
+        ["drops", ..] | ["sales", "new"] if v.query_param("product_id").is_some() => {
+            "/manual/sell/shop#the-next-drop"
         }
+        ["drops", ..] | ["sales", "new"] => "/manual/sell/first-drop#2-create-the-drop",
+        ["messages", ..] | ["sales" | "products", _, "messages"] => {
+            "/manual/sell/shop#write-to-buyers"
+        }
+        ["sales", _, "cancellations"] => "/manual/sell/shop#calling-a-sale-off",
+        ["sales" | "products", _, "edit"] => "/manual/sell/shop#when-plans-change",
+        ["sales", _] | ["sales" | "products", _, "ledger"] => {
+            "/manual/sell/shop#while-the-sale-runs"
+        }
+        ["shop", "delivery"] => "/manual/sell/shop#shipping",
+        ["shop", "payment"] => "/manual/sell/payments#bank-transfers",
         ["sales", _, "entries"] => "/manual/sell/waitlists",
         ["pictures", ..] | ["products", _, "pictures"] => "/manual/sell/shop#pictures",
         ["sales" | "products" | "shop", ..] => "/manual/sell/shop",
@@ -27,11 +38,15 @@ pub(super) fn help_link(v: &Visit) -> Markup {
         ["payments"] if v.query_param("attention").is_some_and(|it| it == "owed") => {
             "/manual/sell/payments#money-that-is-owed"
         }
+        ["payments"] if v.query_param("attention").is_some() => "/manual/sell/payments#reviews",
         ["payments", ..] => "/manual/sell/payments",
         ["files" | "imports" | "exports", ..] => "/manual/sell/csv",
         ["outbox", ..] => "/manual/sell/mail",
         ["settings" | "system-settings", ..] => "/manual/reference/settings",
-        ["users" | "second-factor" | "api-keys" | "audit", ..] => "/manual/operate/accounts",
+        ["second-factor", ..] => "/manual/operate/accounts#second-factor",
+        ["api-keys", ..] => "/manual/operate/accounts#api-keys",
+        ["audit", ..] => "/manual/operate/accounts#the-audit-log",
+        ["users", ..] => "/manual/operate/accounts",
         ["checklist"] => "/manual/operate/going-live#work-through-the-checklist",
         ["connections", ..] => "/manual/operate/going-live#connect-relay-provider-and-bucket",
         ["cluster", "members", ..] => "/manual/operate/setup#members",
