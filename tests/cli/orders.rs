@@ -278,3 +278,11 @@ fn a_short_hold_is_committed_packed_and_delivered() {
     assert!(shop.exits(1, &format!("{deliver} 2099-01-01T00:00")).contains("delivered_at"));
     assert_eq!(shop.field(&format!("{deliver} {arrival}"), "delivered_at"), arrival);
 }
+
+#[test]
+fn a_command_without_credentials_says_to_log_in() {
+    let shop = Shop::start();
+    let elsewhere = tempfile::tempdir().unwrap();
+    let refused = run(elsewhere.path(), &["mail", "list", "--url", &shop.url]);
+    assert!(stderr(&refused).contains("run `firstcome login` first"), "{}", stderr(&refused));
+}

@@ -506,6 +506,11 @@ fn staff_commands_send_the_expected_api_requests() {
             "ttl_seconds": 172_800, "current_password": "vXq9-kfz ",
         })
     );
+    let quiet = ask(here, &node, &[create.as_slice(), &more, &["--quiet"]].concat());
+    assert!(stderr(&quiet).contains("--quiet does not print the key"), "{}", stderr(&quiet));
+    let own = ask(here, &node, &["order", "list"]);
+    assert!(stderr(&own).contains("--staff lists those of all customers"), "{}", stderr(&own));
+    node.requests();
     let order = ["order", "create", "--sale", "sal_1", "--key", "k"];
     for (who, member, value) in [
         (["--for", "usr_7"], "customer_id", "usr_7"),

@@ -9,7 +9,7 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_terminal::client::{Paging, Remote, page_table, print, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, cells, object};
+use firstcome_terminal::output::{self, Format, cells, object};
 use firstcome_terminal::parse;
 use serde_json::{Value, json};
 
@@ -95,6 +95,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             } else {
                 send(None).await?
             };
+            if matches!(format, Format::Ids) && response.status.is_success() {
+                output::note(
+                    "warning: --quiet does not print the key, and it is not shown again; use --json in a script",
+                );
+            }
             print(&response, format, created)
         }
         Verb::List(paging) => {

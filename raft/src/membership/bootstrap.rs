@@ -362,7 +362,7 @@ async fn wait_for_adoption(
     } else if options.join.is_some() {
         "by the cluster that it joins"
     } else {
-        "by `firstcome cluster add`"
+        "by `firstcome cluster add`; if its data was lost, see `firstcome manual runbook/disk-lost`"
     };
     tracing::info!(name = options.name, "empty directory: waiting to be made a member {by}");
     options.starting.waits_for(format!("it has no data, and must be made a member {by}"));

@@ -94,7 +94,6 @@ impl Proxy {
 }
 
 impl Drop for Proxy {
-    #[expect(clippy::print_stderr, reason = "the log of a proxy explains a failed test")]
     fn drop(&mut self) {
         if std::thread::panicking() {
             let log = std::fs::read_to_string(self.directory.path().join("log"));

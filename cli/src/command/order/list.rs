@@ -6,7 +6,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::Status;
 use firstcome_terminal::client::{Client, Paging, next_page, show};
 use firstcome_terminal::exit::Exit;
-use firstcome_terminal::output::{Format, cells, table_of};
+use firstcome_terminal::output::{self, Format, cells, table_of};
 use firstcome_terminal::parse;
 
 #[derive(clap::Args)]
@@ -70,13 +70,16 @@ impl Args {
         let list = if self.staff { op::list_all_orders() } else { op::list_orders() };
         let list =
             named.into_iter().fold(list, |list, (name, value)| list.filter(name, value.as_ref()));
-        show(
-            client,
-            list.page(self.paging.limit, self.paging.cursor),
-            format,
-            |page: &List<OrderBody>| table(&page.data) + &next_page(page.next_cursor.as_deref()),
-        )
-        .await
+        let text = |page: &List<OrderBody>| {
+            if page.data.is_empty() && !self.staff {
+                output::remark(
+                    format,
+                    "these are only your own orders; --staff lists those of all customers",
+                );
+            }
+            table(&page.data) + &next_page(page.next_cursor.as_deref())
+        };
+        show(client, list.page(self.paging.limit, self.paging.cursor), format, text).await
     }
 }
 

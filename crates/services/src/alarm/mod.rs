@@ -22,6 +22,7 @@ use firstcome_api_types::cluster::Alarm;
 use firstcome_domain::Millis;
 use firstcome_domain::alarm::AlarmText;
 use firstcome_domain::alarm::command::TEXT_CHARS_MAX;
+use firstcome_domain::restore::lost_time::is_rehearsal;
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Rejoining};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -113,6 +114,11 @@ fn find(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Raised> {
         && let Some(networks) = unused_codes::describe(cluster)
     {
         held.detail = format!("{}; {networks}", held.detail);
+    }
+    if let Some(restored) = alarms.iter_mut().find(|alarm| alarm.check.name == "restored")
+        && node.read(|rows| is_rehearsal(rows)).unwrap_or(false)
+    {
+        restored.detail.push_str("; this is a copy for a rehearsal, which may stay closed");
     }
     alarms
 }

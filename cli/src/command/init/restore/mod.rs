@@ -43,12 +43,12 @@ use crate::node::{self, permit};
 
 const STEPS_TO_REOPEN: &str = "\
 The shop is closed: nothing is sold, and payments, webhooks and mail to buyers are held. All sessions
-and API keys are revoked, and passwords are those of the backup. To reopen it (`firstcome manual runbook/restore#reopen-the-shop`):
+and API keys are revoked, and passwords are those of the restored time. To reopen it (`firstcome manual runbook/restore#reopen-the-shop`):
   1. Point the DNS records of the shop's name at the new hosts, and remove those of the old ones.
      If `firstcome certs status` then shows a failed order, run: firstcome certs renew
   2. Log in as an admin: firstcome login
-  3. Record lost shipments and bank transfers again, including refunds by transfer, or goods and
-     money can go out twice.
+  3. Record again any shipments, bank transfers and refunds by transfer that came after the restored
+     time, or goods and money can go out twice.
   4. Compare with the payment providers, and open the shop: firstcome reopen";
 
 const ABOUT_A_COPY: &str = "\

@@ -120,6 +120,9 @@ impl Response {
                 "\n  this was asked by your session; --as admin asks with the master key instead",
             );
         }
+        if self.has_code(Code::TokenMissing) {
+            stop.message.push_str("\n  on the command line, run `firstcome login` first");
+        }
         if self.by_session && self.has_code(Code::StaleNode) {
             stop.message.push_str(outage::ADVICE);
         }
