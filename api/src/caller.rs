@@ -22,7 +22,8 @@ pub(crate) struct Caller {
     pub(crate) claim: Option<IdentityClaim>,
     /// Whether this is an external user whose name at the issuer is not stored yet.
     pub(crate) is_new: bool,
-    /// Staff who act as a customer until they have set up a second factor.
+    /// Whether this is a member of staff who must still set up a second factor, and has only the
+    /// customer role until then.
     pub(crate) lacks_second_factor: bool,
 }
 

@@ -71,7 +71,7 @@ pub(crate) fn key_of(parts: &[impl AsRef<str>]) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// Returns a key for a command that a later request should decide anew.
+/// Returns a random idempotency key, for a command that should run again if the request is repeated.
 pub(crate) fn fresh_key() -> [u8; 32] {
     rand::random()
 }

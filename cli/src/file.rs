@@ -64,7 +64,7 @@ pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     if known.is_file() && known.len() > limit {
         return too_large(format!("has {}", size(known.len())));
     }
-    // A pipe does not know its size.
+    // Limit the read as well, because a pipe does not report its size.
     let mut bytes = Vec::new();
     file.take(limit.saturating_add(1)).read_to_end(&mut bytes).with_context(cannot)?;
     if bytes.len() > bytes_max { too_large("is too large".to_owned()) } else { Ok(bytes) }

@@ -20,8 +20,9 @@ const BYTES_MAX: usize = 4096;
 /// The password that an account has.
 pub(crate) struct Current {
     password: Password,
-    /// All of its file but the last line end, if that is more than the password. Release 0.1.0 set
-    /// passwords so, with a byte order mark or an empty line in them.
+    /// The whole content of the password file without its last line end, if that differs from
+    /// `password`. Release 0.1.0 set passwords in this form, including any byte order mark or empty
+    /// line.
     verbatim: Option<Password>,
 }
 

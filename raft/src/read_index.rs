@@ -20,7 +20,7 @@ use crate::network::protocol::{PeerError, Request, Response};
 /// How long a reader waits for a leader and its majority: long enough for a failover.
 const ROUND_MAX: Duration = Duration::from_secs(3);
 
-/// How long it waits for a leader if this node reaches no majority.
+/// How long a read waits for a leader if this node cannot reach a majority.
 const LEADER_WAIT_MAX: Duration = Duration::from_millis(750);
 
 /// The pause before a reader asks again.

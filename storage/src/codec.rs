@@ -25,7 +25,7 @@ use serde::de::DeserializeOwned;
 /// The only format so far.
 const FORMAT: u8 = 1;
 
-/// 16 MiB: far above any row, far below what would hurt to allocate for a forged length.
+/// The decoding limit of 16 MiB: far above any row, yet harmless to allocate if a length is forged.
 pub const DECODE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// A first guess that spares most rows a second allocation: an order is about 300 bytes.
@@ -198,11 +198,12 @@ const COMMAND_HEAD_BYTES: usize = 3;
 /// 0.5.0 see an unknown version, and so know that a later release wrote the command.
 const HAS_IF_VERSION: u8 = 0x80;
 
-/// What every command has in front of its fields.
+/// The fields that precede every encoded command's own: its actor, its idempotency key and its new
+/// customer, if any.
 type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<NewCustomer>>);
 
-/// Encodes a command: tag (u16, little endian), version of its fields, actor, receipt key and
-/// newcomer, `if_version` if there is one, fields.
+/// Encodes a command in this order: its tag (`u16`, little endian), the version of its fields, `actor`,
+/// `receipt`, `newcomer`, `if_version` if there is one, and its own fields.
 pub fn encode_command(command: &Command, level: Level) -> Bytes {
     let Command { actor, receipt, newcomer, if_version, action } = command;
     let version = action.version_at(level);

@@ -11,7 +11,7 @@ use crate::codec;
 /// storage's own locks: it signals, and does not call back.
 pub type FailureHook = Box<dyn Fn(&Error) + Send + Sync>;
 
-/// Why storage cannot go on. Every variant stops the node; none becomes an answer.
+/// A fatal storage error. Every variant stops the node, and none is returned to a client.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The operating system refused (exit code 74).
@@ -23,7 +23,7 @@ pub enum Error {
         #[source]
         source: io::Error,
     },
-    /// A file is damaged, empty where it must not be, or its content contradicts itself (65).
+    /// A file is damaged, empty where it must not be, or its content contradicts itself (exit code 65).
     #[error("{path} is damaged: {detail}")]
     Corrupt {
         /// Which file.
@@ -31,7 +31,7 @@ pub enum Error {
         /// What is wrong.
         detail: String,
     },
-    /// The directory belongs to another cluster, node or format version (76).
+    /// The directory belongs to another cluster, node or format version (exit code 76).
     #[error("{path} does not belong here: {detail}")]
     Foreign {
         /// Which file or directory.
@@ -39,27 +39,27 @@ pub enum Error {
         /// What differs.
         detail: String,
     },
-    /// Another process has the directory open (75).
+    /// Another process has the directory open (exit code 75).
     #[error("{path} is in use by another process")]
     InUse {
         /// The lock file.
         path: PathBuf,
     },
-    /// There is no node in this directory (76).
+    /// The directory holds no node's data (exit code 76).
     #[error("{path} holds no node")]
     Empty {
         /// The directory.
         path: PathBuf,
     },
-    /// A file is encrypted, and its key is missing or wrong (78).
+    /// A file is encrypted, and its key is missing or wrong (exit code 78).
     #[error("{path} needs version {version} of the master key")]
     Key {
         /// Which file.
         path: PathBuf,
-        /// Which version.
+        /// The version of the master key that the file needs.
         version: u32,
     },
-    /// A decision contradicts the rows: a bug (70).
+    /// A command's changes contradict the stored rows, which is a bug (exit code 70).
     #[error("broken invariant: {0}")]
     Invariant(String),
 }

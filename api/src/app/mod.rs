@@ -50,7 +50,8 @@ pub(crate) struct App {
     pub(crate) code_wait: CodeWait,
     pub(crate) unused_codes: UnusedCodes,
     pub(crate) keys_in_flight: KeyLocks,
-    /// Held by the request that reopens the shop.
+    /// Held while a request reopens the shop after a restore, so that this node runs only one reopening
+    /// at a time.
     pub(crate) reopening_turn: tokio::sync::Mutex<()>,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
@@ -63,8 +64,9 @@ pub(crate) struct App {
 }
 
 impl App {
-    /// Checks whether the node is behind with its work: its threads are late in a flood, or handshakes or buy
-    /// forms queue. A node that gets little CPU time is behind long before its requests count as a flood.
+    /// Checks whether the node is overloaded: the load shedder sees its threads falling behind, or TLS
+    /// handshakes or submitted buy forms are queueing. A node that gets little CPU time is overloaded
+    /// long before its request rate counts as a flood.
     pub(crate) fn is_overloaded(&self) -> bool {
         self.options.shedder.load() > 0
             || self.options.connections.handshakes.is_busy()

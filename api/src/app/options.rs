@@ -35,7 +35,7 @@ pub(crate) const IDLE_TIME: Duration = Duration::from_mins(1);
 pub struct ApiOptions {
     /// The commit that this program was built from.
     pub commit: &'static str,
-    /// The settings that differ from their defaults, as `key = value`, for a dump.
+    /// The settings that differ from their defaults, as `key = value`, for the diagnostic dump.
     pub settings: Vec<String>,
     /// Requests that take longer are logged.
     pub slow_request: Duration,
@@ -59,7 +59,7 @@ pub struct ApiOptions {
     pub local_proxies: Arc<LocalProxies>,
     /// The connections that are open, for `/readyz` and the metrics.
     pub connections: Arc<Connections>,
-    /// Sheds watchers' requests under load.
+    /// The load shedder, which under load refuses requests from visitors who are only browsing.
     pub shedder: Arc<LoadShedder>,
     /// Extracts the session tokens from a browser's cookies. They decide the priority of a read and
     /// grant no permission.

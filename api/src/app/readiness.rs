@@ -1,7 +1,8 @@
-//! Whether this node is ready for traffic. `/readyz` and the open event streams follow the same answer.
+//! Whether this node is ready for traffic. The same check decides `/readyz` and whether open event
+//! streams continue.
 //!
-//! A stream at a node that cannot serve would show old stock without end, because its heartbeats go on.
-//! Ending it makes the client connect again, and a load balancer then picks another node.
+//! A stream from a node that cannot serve would show outdated stock indefinitely, because its heartbeats
+//! continue. Ending it makes the client reconnect, and a load balancer then picks another node.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,8 @@ const GRACE: Duration = Duration::from_secs(5);
 /// How often readiness is checked while a stream is open.
 const PERIOD: Duration = Duration::from_millis(250);
 
-/// Ends all open streams at once, by dropping the sender. It has none while no stream is open.
+/// Ends all open event streams at once when its channel sender is dropped. Holds `None` while no stream
+/// is open.
 #[derive(Default)]
 pub(crate) struct StreamSwitch(Mutex<Option<watch::Sender<()>>>);
 

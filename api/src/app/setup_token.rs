@@ -12,7 +12,8 @@ use firstcome_secrets::keys::{Keys, Mac, Version, feed, mac};
 pub(crate) use firstcome_services::application::has_admin;
 use hmac::Mac as _;
 
-/// One hour: long enough to start the proxy, short enough to expire before others read the log.
+/// The setup token's lifetime. One hour is long enough to start the proxy, and short enough for the
+/// token to expire before others read it in the log.
 const LIFE_MS: i64 = 60 * 60 * 1000;
 
 /// Creates a one-hour token for setting up the first admin. Returns `None` if there is already an

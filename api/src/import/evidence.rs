@@ -1,7 +1,7 @@
 //! Heuristics that decide which lines of a shipment import to skip.
 //!
-//! Only a courier's own columns for the status and the service do. Item names, addresses and every column that this shop exported hold
-//! other people's text, in which any word may occur.
+//! They look only at the courier's own status and service columns. Item names, addresses and every
+//! column that this shop exported hold other people's text, in which any word may occur.
 
 use firstcome_input::flag;
 
@@ -59,7 +59,7 @@ pub(super) struct StatusColumns {
     worded: Vec<usize>,
     /// Columns such as "Voided", whose cells say yes or no.
     flags: Vec<usize>,
-    /// Columns such as "Void date", whose cells say it with a cross or a day.
+    /// Columns such as "Void date", in which a cross or a date marks the shipping label as voided.
     marks: Vec<usize>,
     /// Columns such as "Service", whose cells name the kind of label.
     services: Vec<usize>,

@@ -11,7 +11,8 @@ use firstcome_input::blank;
 
 use crate::request::search_text::SearchText;
 
-/// Each word has hundreds of near misses, so only this many words of a text are tried.
+/// The maximum number of words per text that are checked for a mistyped order number. Each word has
+/// hundreds of possible corrections to try.
 const NEAR_WORDS_MAX: usize = 8;
 
 /// Returns the orders whose ids or numbers are words of the text. An id is not checked for existence.
@@ -28,7 +29,8 @@ pub(super) fn named(rows: &dyn RowSource, text: &str) -> BTreeSet<OrderId> {
     for chain in text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-') {
         let words: Vec<_> = chain.split('-').collect();
         for (at, word) in words.iter().enumerate() {
-            // In `K0F3QZ-2`, the suffix may be a part of the number.
+            // In `K0F3QZ-2`, the suffix `-2` may belong to the order number, so try the word with it
+            // first.
             let with_suffix =
                 words.get(at + 1).and_then(|suffix| find(&format!("{word}-{suffix}")));
             orders.extend(with_suffix.or_else(|| find(word)));

@@ -3,7 +3,8 @@
 
 use firstcome_domain::product::Options;
 
-/// What separates options, and what separates a name from its value.
+/// `BETWEEN` holds the separators between options, and `WITHIN` those between an option's name and its
+/// value.
 const BETWEEN: [char; 2] = [',', ';'];
 const WITHIN: [char; 2] = [':', '='];
 

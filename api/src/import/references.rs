@@ -1,4 +1,4 @@
-//! Tells our orders from other senders' parcels in a courier's file.
+//! Distinguishes this shop's orders from other senders' parcels in a courier's file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,7 +44,8 @@ impl<'r> References<'r> {
         if !named.is_empty() || cell.to_lowercase().starts_with("ord_") {
             return Reference::Ours(named);
         }
-        // Other shops count their orders up, and some of those numbers are near ours by chance.
+        // Do not treat a sequential number as a typo. Other shops number their orders sequentially, and
+        // some of those numbers resemble ours by chance.
         let is_numbered = |shape: (String, usize)| {
             shape.0.is_empty() || self.series.get(&shape).is_some_and(|it| it.len() > 1)
         };

@@ -11,7 +11,8 @@ use firstcome_i18n::Locale;
 use super::unread::Unread;
 use crate::problem::Code;
 
-/// A note on a valid line. Its text is `word-import-note-CODE` in the catalogue.
+/// A note in the import report about a valid line. Its text is the message `word-import-note-CODE` in
+/// the translation catalogue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Note {
     NotForSale,
@@ -119,7 +120,7 @@ pub(super) struct Report {
     refused: BTreeMap<usize, Code>,
     /// Line numbers, grouped by note and by the title of the column that the note is about.
     notes: BTreeMap<(Note, Option<String>), BTreeSet<usize>>,
-    /// The columns whose values it shows, although they are not read.
+    /// The columns that the import ignores, but whose values the report shows.
     unread: Vec<Unread>,
 }
 

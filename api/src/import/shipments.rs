@@ -27,7 +27,8 @@ use crate::response::success::ApiResponse;
 use crate::route::admin::order_filter::today;
 use crate::series::key_of;
 
-/// A courier has its own order numbers, so titles that can only mean our order number come first.
+/// The column with our order id or number, and its alternative titles. A courier has its own order
+/// numbers, so titles that can only mean ours come first.
 #[rustfmt::skip]
 const ORDER: Column = Column::new("order_id", &[
     "고객주문번호", "쇼핑몰주문번호", "customer order number", "주문 ID", "order number",
@@ -51,7 +52,8 @@ const CARRIER: Column = Column::words("carrier", &[
     "배송사", "배송업체", "운송사",
 ])
 .means("Optional. Buyers get a tracking link if it is the whole name of a known carrier, such as DHL, UPS or Royal Mail.");
-/// A courier's sheet, or an export of orders, has many more columns.
+/// The layouts of a shipment file. A courier's sheet or an order export has many more columns than the
+/// import reads.
 pub(crate) const LAYOUTS: &[Layout] = &[Layout {
     required: &[ORDER, TRACKING_NO],
     optional: &[CARRIER],
@@ -95,7 +97,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         let references =
             References::new(rows, table.lines.iter().map(|line| line.cell("order_id")));
         let mut check = Check { rows, references, today, fields, report, seen: BTreeMap::new() };
-        // A courier's file has other parcels too. If none is ours, the column may be the wrong one.
+        // A courier's file may include other senders' parcels, which are skipped only if some line is
+        // ours. If none is, the wrong column may have been taken for the order number.
         let is_mixed =
             !evidence::is_our_export(&table) && table.lines.iter().any(|it| !check.is_foreign(it));
         let status_columns = evidence::StatusColumns::of(&table);
@@ -257,7 +260,8 @@ fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
     let changed: Vec<_> = replaced.into_iter().flatten().map(Into::into).collect();
     let action = if changed.is_empty() { SHIP } else { CORRECT }.into();
     let name = ship.tracking_no.clone().unwrap_or_default();
-    // The key includes the version, so that changing back to an earlier number is not seen as a retry.
+    // The idempotency key includes the order's version, so that changing back to an earlier tracking
+    // number is not seen as a retry.
     let key = key_of(&[
         "shipment".to_owned(),
         order.id.to_string(),

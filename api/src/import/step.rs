@@ -1,4 +1,4 @@
-//! Carries out the lines of a file that has passed its check.
+//! Executes the commands of an import once its file has been validated.
 
 use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::Action;
@@ -12,7 +12,7 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::series::{self, Decided};
 
-/// Commands of one import that are decided at the same time.
+/// The maximum number of concurrent commands of one import.
 pub(super) const AT_ONCE: usize = 32;
 
 /// One command of an import.

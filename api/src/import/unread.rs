@@ -16,7 +16,8 @@ const VALUE_CHARS_MAX: usize = 40;
 /// A column that is not read, and has only a few distinct values.
 pub(super) struct Unread {
     pub(super) title: String,
-    /// In the order in which they first occur. An empty cell is an empty text.
+    /// The column's distinct values, in order of first occurrence. An empty cell appears as an empty
+    /// string.
     pub(super) values: Vec<String>,
     /// The numbers of the lines in which the column is not empty.
     pub(super) lines: Vec<usize>,

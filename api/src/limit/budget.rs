@@ -18,16 +18,20 @@ use crate::limit::kind::Budget;
 use crate::limit::pool::{Lease, Pool};
 use crate::problem::{Code, Problem};
 
-/// A body up to this size is always read or sent: 10 000 connections with one each take 160 MB.
+/// A body up to this size needs no memory reservation. Even with one on each of 10 000 connections, such
+/// bodies take only 160 MB.
 pub(crate) const SMALL_BODY_BYTES: usize = 16 * 1024;
 const KIB: usize = 1024;
 /// Maximum number of requests that wait for a payment provider. Each one holds a connection.
 const PROVIDER_WAITS_MAX: usize = 4096;
-/// About 500 KiB per uploading node: the most that can be queued ahead of a heartbeat or a purchase.
+/// The maximum number of picture chunks that a node proposes at once. They add up to about 500 KiB, the
+/// most that one node's uploads can queue ahead of a heartbeat or a purchase.
 const CHUNKS_PROPOSED_MAX: usize = 8;
-/// How long a purchase waits for its slot. A refusal would only bring the buyer back, to the end of the queue.
+/// How long a purchase waits for a concurrency slot. Refusing it sooner would only make the buyer retry,
+/// at the end of the queue.
 pub(crate) const PURCHASE_WAIT: Duration = Duration::from_mins(1);
-/// A node that keeps up with its clicks handles fewer buy forms than this at a time.
+/// The number of concurrently handled buy forms at which the node counts as overloaded. A node that
+/// keeps up stays below it.
 const MANY_BUY_FORMS: usize = 100;
 /// How long a part of a download waits for memory: as long as a client may go without reading.
 const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
@@ -70,14 +74,15 @@ pub(crate) struct Holder {
 
 /// The pools of one node.
 pub(crate) struct Budgets {
-    /// Stalled connections are closed when memory runs short.
+    /// The node's connections, so that stalled ones can be closed when memory runs short.
     connections: Arc<Connections>,
     cluster_status: Slots,
     state_hash: Slots,
     public_read: Slots,
     image: Slots,
     purchase: Slots,
-    /// The buy forms that are being handled. The others wait here, where no time limit of theirs runs yet.
+    /// Limits how many submitted buy forms are handled at once. The rest queue here, before any of their
+    /// timeouts has started.
     buy_forms: Pool,
     payment: Slots,
     provider_waits: Semaphore,
@@ -115,7 +120,8 @@ impl Budgets {
             image: Slots::new(64),
             purchase: Slots::new(purchase_slots),
             buy_forms: Pool::new(purchase_slots),
-            // At most half may wait for a provider, so a confirmation is always recorded at once.
+            // At most half of the payment slots may wait for a provider, so a slot is free to record a
+            // payment confirmation at once.
             payment: Slots::new(2 * PROVIDER_WAITS_MAX),
             provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
             callback: Slots::new(256),
@@ -172,8 +178,10 @@ impl Budgets {
             Budget::Import => (&self.import, ms(1000)),
             Budget::Reserved => (&self.reserved, ms(3000)),
         };
-        // Signed-in buyers may share an address, and the rate limits of an account keep it from filling a
-        // budget. Winners load their pictures without a token.
+        // Limit a network's share of the slots only for requests without a token: signed-in buyers may
+        // share an address, and their per-account rate limits keep each from filling a budget. The
+        // reserved budget is exempt too, because buyers who have won an order load their pictures
+        // without a token.
         let client =
             if !holder.has_token && budget != Budget::Reserved { holder.network } else { None };
         let place = slots.places.take(client, 1, wait).await;

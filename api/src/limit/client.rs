@@ -13,7 +13,8 @@ use crate::limit::rate::RateLimits;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientAddress {
     pub(crate) ip: IpAddr,
-    /// Whether all clients of a bare proxy share the address. Limiting it must not throttle a sale.
+    /// Whether this is the address of a local proxy that hides its clients' addresses, so that they all
+    /// share it. Rate limits on it must not throttle a sale.
     pub(crate) is_shared: bool,
 }
 
@@ -30,7 +31,8 @@ impl RateLimits {
         let ip = peer.ip.to_canonical();
         let is_stranger = match peer.bare_proxy {
             BareProxy::Yes => true,
-            // This may be the shop's own server, so only passwords, mail and metrics are restricted.
+            // The request may come from the shop's own server instead of a proxy, so treat it as remote
+            // only on routes for passwords, mail and metrics.
             BareProxy::Maybe => budget.is_auth() || budget == Budget::Unbounded,
             BareProxy::No => false,
         };

@@ -33,7 +33,8 @@ impl Limits {
         let shared = count(address).map(drop);
         match shared {
             Ok(()) if is_right => [account, address].into_iter().for_each(refund),
-            // The caller learns nothing about the code, so this does not count as a try.
+            // The address limit refuses the request whether or not the code is correct. The caller
+            // learns nothing, so do not count it against their account.
             Err(_) if !is_first => refund(account),
             _ => {}
         }

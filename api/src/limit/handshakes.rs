@@ -1,7 +1,8 @@
 //! The queue of new connections that wait for their TLS handshake.
 //!
-//! A handshake takes as much CPU time as several clicks. If thousands began at once, each of their steps
-//! would wait for all the others, and so would every request of the buyers who are already connected.
+//! A handshake takes as much CPU time as several purchase requests. If thousands began at once, each of
+//! their steps would wait for all the others, and so would every request of the buyers who are already
+//! connected.
 
 use std::io;
 use std::pin::pin;

@@ -18,7 +18,8 @@ pub(crate) enum Client {
     Network([u16; 3]),
     Account(UserId),
     ApiKey(ApiKeyId),
-    /// A session, and whether it is being ended. Renewals must not use up the limit of its logout.
+    /// A session, and whether the request is a logout. Logouts are counted separately, so that renewals
+    /// cannot use up their limit.
     Session(SessionId, bool),
     /// A hash of an e-mail address, the network that asks about it, and the kind of request.
     Repeat(u128),

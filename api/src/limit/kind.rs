@@ -26,8 +26,8 @@ pub(crate) enum Budget {
     Auth,
     /// Requests for a mailed code. They share the slots of `Auth`, but not its rate limits.
     SignIn,
-    /// Requests that enter a mailed code. They are counted apart from those that ask for one, so that
-    /// typing errors do not use up an address's mails.
+    /// Requests that submit a mailed code. They are counted separately from requests for a code, so that
+    /// typing errors do not use up the limit on mails.
     CodeUse,
     /// Renewing or ending a session. The handler counts the request once it knows whose session it is.
     Session,
@@ -35,7 +35,8 @@ pub(crate) enum Budget {
     Admin,
     /// Files that staff upload. Each is held in memory while it is processed.
     Import,
-    /// Used by the pages of winners and staff instead of the budgets that a crowd can exhaust.
+    /// Slots reserved for the pages of staff and of buyers who have won an order, in place of the
+    /// budgets that a crowd can exhaust.
     Reserved,
 }
 
@@ -53,8 +54,9 @@ impl Budget {
         matches!(self, Self::Auth | Self::SignIn | Self::CodeUse | Self::Session)
     }
 
-    /// Returns whether a request is counted by its account before its address. A buyer who is over their
-    /// own limit then takes nothing from the others at that address.
+    /// Returns whether a request is checked against its per-account rate limit before its per-address
+    /// one. A buyer who is over their own limit then uses none of the allowance of others at the same IP
+    /// address.
     pub(crate) const fn counts_account_first(self) -> bool {
         matches!(self, Self::Purchase | Self::Payment)
     }

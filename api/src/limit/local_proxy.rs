@@ -31,7 +31,8 @@ const PROXY_HEADERS: [&str; 5] =
     ["forwarded", "via", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 /// Load balancers check these with HTTP/1.0 and without forwarding headers.
 const HEALTH_CHECKS: [&str; 3] = ["/livez", "/readyz", "/alarmz"];
-/// How long a sign is remembered: one `curl --http1.0` must not count forever.
+/// How long evidence of a local proxy is remembered. It expires so that a single `curl --http1.0` is not
+/// mistaken for a proxy forever.
 const MEMORY: Duration = Duration::from_hours(1);
 /// The number of values that [`style`] can return.
 const STYLES: usize = 6;
@@ -44,14 +45,16 @@ const BARE: &str = "A proxy on this node's machine sends no X-Forwarded-For, so 
 #[derive(Debug)]
 pub struct LocalProxies {
     born: Instant,
-    /// When a bare proxy last sent a request whose `Host` was this machine, by [`style`].
+    /// When a bare proxy (one that hides client addresses) last sent a request whose `Host` was this
+    /// machine, indexed by [`style`].
     bare_local: [LastSeen; STYLES],
-    /// When a bare proxy last sent a request with any other `Host`.
+    /// When a bare proxy (one that hides client addresses) last sent a request whose `Host` was not this
+    /// machine.
     bare_named: [LastSeen; STYLES],
-    /// Proxies that only browsers reveal, by [`style`]. Never forgotten, because a whole night may
-    /// pass without a browser.
+    /// For each request [`style`], whether a proxy was detected that shows only in the headers of
+    /// browsers. This never expires, because a whole night may pass without a browser request.
     silent: [AtomicBool; STYLES],
-    /// Requests with `X-Forwarded-For`.
+    /// When a local proxy last sent a request with `X-Forwarded-For`.
     forwarding: LastSeen,
 }
 
@@ -96,7 +99,8 @@ impl LocalProxies {
         let style = style(request);
         let now = self.born.elapsed().as_secs();
         if headers.contains_key(X_FORWARDED_FOR) {
-            // A bare proxy forwards any `X-Forwarded-For` that its client sent.
+            // This header does not prove that the proxy reports client addresses: a bare proxy passes on
+            // any `X-Forwarded-For` that its client sent.
             let is_known =
                 self.bare_local[style].is_recent(now) || self.silent[style].load(Ordering::Relaxed);
             if self.bare_named[style].is_recent(now)
@@ -167,7 +171,8 @@ fn style<B>(request: &Request<B>) -> usize {
 /// Returns whether a browser's headers show that it is visiting a site other than this machine.
 fn is_browser_on_other_site(headers: &HeaderMap) -> bool {
     let Some(site) = headers.get("sec-fetch-site") else { return false };
-    // A page of any site may link to this machine, but then the request is `cross-site`.
+    // Ignore `Origin` and `Referer` on a `cross-site` request, because a page of any site may link to
+    // this machine.
     let is_from_that_site = site == "same-origin" || site == "same-site";
     names_other_host(headers, &HOST)
         || (is_from_that_site && [ORIGIN, REFERER].iter().any(|it| names_other_host(headers, it)))

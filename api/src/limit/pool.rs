@@ -1,8 +1,8 @@
 //! A fair pool: a fixed amount of request slots or memory, of which one client cannot take all.
 //!
-//! The first quarter of a pool is handed out without asking who takes it, so that a calm node keeps no
-//! accounts. Beyond that, one client gets at most half of the pool. At least a quarter is therefore left
-//! for everybody else.
+//! The first quarter of a pool is handed out without tracking clients, so that a lightly loaded node
+//! does no bookkeeping. Beyond that, one client gets at most half of the pool. At least a quarter is
+//! therefore left for everybody else.
 
 use std::collections::HashMap;
 use std::sync::Arc;

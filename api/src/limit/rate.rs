@@ -39,20 +39,23 @@ const CLIENTS_MAX: usize = 100_000;
 /// many pictures, and Stripe calls three times for each of its 25 payments a second.
 const PER_READ: u32 = 4;
 
-/// The limit of an IPv6 /48, as a multiple of that of each /64 in it. One customer of a provider may
-/// have all its 65 536 networks, but so may a mobile carrier's phones.
+/// The rate limit of an IPv6 /48, as a multiple of that of each /64 in it. A single customer of an
+/// internet provider may control all 65 536 of those /64 networks, but they may also belong to a mobile
+/// carrier's phones.
 const PER_NETWORK: u32 = 16;
 
 /// The limit on renewing one session, as a multiple of the limit on logins. Each open tab may renew it.
 const PER_LOGIN: u32 = 6;
 
-/// How often an IP address may ask for a code for one e-mail address, and how often it may enter one. That
-/// is more than the rules allow for a mailbox, and a tenth of what the IP address gets by default.
+/// How often one IP address may request a mailed code for one e-mail address, and how often it may
+/// submit one. That is more than the domain rules allow per mailbox, and a tenth of the IP address's
+/// default limit.
 const REPEATS: Rate = Rate::new(60, Duration::from_hours(1));
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
 
-/// Maximum number of heavy clients that one eviction skips.
+/// When a rate limiter's map is full, the maximum number of heavy clients that are skipped in the search
+/// for one to evict.
 const SPARED_MAX: usize = 8;
 
 /// A number of requests per period; a client may send them all at once after a pause.
@@ -145,7 +148,8 @@ impl Default for RateLimits {
 }
 
 impl RateLimits {
-    /// Returns advice if the sign-in codes of one network could use up the daily quota of a small relay.
+    /// Returns a warning if one network may request enough sign-in codes to use up the daily quota of a
+    /// small mail relay.
     pub(crate) fn advice_on_relay(&self, mail: &MailOptions) -> Option<String> {
         let quota = mail.small_daily_quota()?;
         let per_day = |rate: Rate| {
@@ -162,8 +166,8 @@ impl RateLimits {
         ))
     }
 
-    /// Returns advice about each limit that has the default of releases up to 0.5.0, whose example
-    /// configuration spelled it out.
+    /// Returns a warning for each rate limit that is still set to the default of releases up to 0.5.0,
+    /// whose example configuration set those values explicitly.
     pub(crate) fn advice(&self) -> impl Iterator<Item = String> {
         let former = [("purchase_ip", self.purchase_ip, 30), ("payment_ip", self.payment_ip, 60)];
         let kept = former
@@ -197,7 +201,8 @@ pub(crate) const fn is_repeated_code(code: Code) -> bool {
     matches!(code, Code::EmailCodeTooSoon | Code::EmailCodeTooMany)
 }
 
-/// When each client's bucket will be full again, for clients whose bucket is not.
+/// The time at which each client's rate-limit bucket will be full again. Clients with a full bucket need
+/// no entry.
 #[derive(Clone, Debug)]
 struct Buckets {
     kept: Arc<Mutex<BucketMap>>,
@@ -293,7 +298,7 @@ impl Limit {
         }
     }
 
-    /// Gives one request back to the limits of an address and of its /48.
+    /// Undoes the count of one request against the rate limits of an IP address and its IPv6 /48.
     fn refund_address(&self, address: IpAddr) {
         self.refund(Client::at(address));
         if let Some((limit, network)) = self.of_network.as_ref().zip(Client::network_of(address)) {
@@ -461,9 +466,10 @@ impl Limits {
         Some(self.invalid_token_ip.as_ref()?.check_address(address))
     }
 
-    /// Counts a request about a code against what one IP address may send for one e-mail address. If
-    /// that is exceeded, gives the request back to the IP address, so that one broken script leaves its
-    /// neighbours their allowance. Returns `None` if the limit is disabled.
+    /// Counts a request for, or with, a mailed code against the limit for this pair of IP address and
+    /// e-mail address. If that is exceeded, undoes the count against the IP address's general limit, so
+    /// that one broken script does not use up the allowance of others there. Returns `None` if the limit
+    /// is disabled.
     pub(crate) fn check_repeat(
         &self,
         budget: Budget,

@@ -18,8 +18,8 @@ use crate::limit::rate::{Limit, Rate};
 const SHARE: Rate = Rate::new(100, Duration::from_secs(1));
 /// The share of an IPv6 /48, as a multiple of that of a /64.
 const NETWORK_FACTOR: u32 = 4;
-/// How much of one client's traffic load shedding sees. That is too little to look like a crowd, so that
-/// no single client can get other visitors refused.
+/// The maximum rate at which one client's requests count towards load shedding. It is too low to look
+/// like a crowd, so no single client can get other visitors refused.
 const AS_LOAD: Rate = Rate::new(4, Duration::from_millis(40));
 /// How many requests a client over its share may start in one scheduler round.
 const PER_ROUND: usize = 4;

@@ -104,7 +104,7 @@ const RESPONSE_HEADERS: [(&str, Example, &str); 12] = [
     ),
 ];
 
-/// A value of a header, which also gives its type.
+/// An example value of a header. Its variant determines the header's type in the schema.
 #[derive(Clone, Copy)]
 enum Example {
     Text(&'static str),
@@ -195,7 +195,7 @@ pub(super) fn of_refusal(spec: &Spec, status: u16) -> Value {
     ])
 }
 
-/// Refers to the headers whose condition holds.
+/// Builds OpenAPI references to those of `headers` that are paired with `true`.
 fn references(headers: &[(&str, bool)]) -> Value {
     let sent = headers.iter().filter(|(_, is_sent)| *is_sent);
     sent.map(|(name, _)| (*name, json!({ "$ref": format!("#/components/headers/{name}") })))

@@ -180,7 +180,8 @@ fn responses(spec: &Spec, schemas: &Schemas) -> Value {
         Success::List(of) => ("A page of the list.", Some(json_content(&list_name(of), schemas))),
     };
     let mut success = json!({ "description": text, "headers": headers::of_success(spec) });
-    // A second media type would make every generated client treat the list as a union of both.
+    // Do not add the event stream as a second media type: every generated client would treat the list as
+    // a union of both.
     if let (Success::List(_), Some(message)) = (spec.operation.success, streams::message_of(spec)) {
         success["description"] =
             json!(format!("{text} With `Accept: {}`, a stream of `{message}`.", stream::MEDIA));

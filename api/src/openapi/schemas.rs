@@ -274,7 +274,7 @@ fn complete(schema: &mut Value) {
     let object = schema["properties"]["object"]["example"].as_str().unwrap_or_default().to_owned();
     let Some(fields) = schema.get_mut("properties").and_then(Value::as_object_mut) else { return };
     for (name, field) in fields {
-        // The description of a nullable object belongs to the field.
+        // Move the description of a nullable object from its `oneOf` alternative to the field itself.
         if let Some(kinds) = field.get_mut("oneOf").and_then(Value::as_array_mut) {
             kinds.sort_by_key(|kind| kind["type"] == "null");
             let text =

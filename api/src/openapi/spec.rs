@@ -24,10 +24,11 @@ pub(crate) enum KeyRule {
     Accepted,
     /// Required, because the route moves stock or money.
     Required,
-    /// Like `Accepted`, but no key is refused as malformed, because releases before 0.5.0 ignored it here.
+    /// The key is optional, and a retry with the same key gets the same response. A malformed key is not
+    /// refused, because releases before 0.5.0 ignored the header on these routes.
     Lenient,
-    /// Like `Lenient`, for a route whose response is not the outcome of one command. The response itself is
-    /// stored once the request has succeeded.
+    /// The key is optional and never refused as malformed, and the whole response is stored for retries
+    /// once the request has succeeded. For routes whose response is not the outcome of one command.
     Stored,
 }
 
@@ -154,7 +155,7 @@ pub(crate) struct Spec {
     pub(crate) master_key: MasterKey,
     /// Left out of the OpenAPI document.
     pub(crate) hidden: bool,
-    /// Each wait inside a handler has its own, shorter limit. This one bounds their sum.
+    /// The time limit for the whole request. Each wait inside a handler also has its own, shorter limit.
     pub(crate) time_max: Duration,
 }
 

@@ -1,5 +1,5 @@
-//! Counts every request from outside against its client, before it is routed. So the rule also covers
-//! pages, static files, unknown paths and routes that do not exist yet.
+//! Counts every external request against its client's fair share before it is routed. So throttling also
+//! covers pages, static files, unknown paths and routes that are added later.
 
 use axum::body::Body;
 use axum::response::Response;
@@ -30,7 +30,8 @@ pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Re
     } else if !turns.count_address(address) {
         turns.is_load(network)
     } else if let Some(user) = priority::account_of(app, request.headers()) {
-        // Thousands of buyers can share the address of a mobile carrier.
+        // Throttle a signed-in user by their account instead, because thousands of buyers can share the
+        // IP address of a mobile carrier.
         if turns.count_account(user) {
             turns.wait_as(user).await;
         }

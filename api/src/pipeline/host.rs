@@ -234,7 +234,8 @@ impl Host for NodeHost {
         Box::pin(async move {
             let url = &WebUrl::parse(url)?;
             let tls = if url.is_encrypted { TLS.as_ref() } else { None };
-            // A certificate from ACME has the shop's name, and not that of a member.
+            // Verify the TLS certificate against the shop's DNS name: one from ACME does not include the
+            // member's own name.
             let name = self.app.options.site.address();
             let mut connection = Connection::open_as(url, name.as_deref(), tls).await.ok()?;
             let response = connection.send(url, Request::default()).await.ok();

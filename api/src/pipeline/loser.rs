@@ -1,8 +1,9 @@
-//! Detects that a click is sold out without calling the API. In a rush, most clicks are.
+//! Detects that a click on Buy is for a sold-out item without calling the API, as most clicks in a rush
+//! are.
 //!
-//! The rules evaluate the click as they would its order. A retry of a winning click, a buyer at
-//! their limit and a closed session are all left to the API. The click is rate-limited and counted
-//! like that order.
+//! The domain rules evaluate the click as if it were an order. A retry of a successful click, a buyer at
+//! their purchase limit and a closed session are all left to the API. The click is rate-limited and
+//! counted like an order.
 
 use std::time::Instant;
 
@@ -25,13 +26,15 @@ pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()>
     let DirectRoute { app, spec, slot, .. } = orders;
     let since = Instant::now();
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();
-    // An external token may carry an identity claim, which has its own purchase limit.
+    // Leave external issuers' tokens to the API: they may carry an identity claim, which has its own
+    // purchase limit.
     let bearer = bearer.filter(|it| matches!(it, Bearer::Session(_)))?;
     let caller = identity::caller(app, bearer, || None).await.ok()?;
     let scope = idempotency::scope(caller.id.to_string().as_bytes(), spec, click.key.as_bytes());
     let command = Command {
         actor: caller.actor(Role::Customer),
-        // If this key has any receipt, the API handles the click, whatever the original request was.
+        // The fingerprint is a dummy. If this idempotency key has any stored outcome, the API handles
+        // the click, whatever the original request was.
         receipt: Some(ReceiptKey { scope, fingerprint: [0; 32] }),
         newcomer: None,
         if_version: None,

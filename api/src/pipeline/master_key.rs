@@ -11,7 +11,8 @@ use crate::app::App;
 use crate::openapi::spec::{MasterKey, Spec};
 use crate::problem::{Code, Problem};
 
-/// If a leader appears within this time, it was an election or this node's startup, not an outage.
+/// How long to wait for a leader before assuming an outage. A shorter gap is an election or this node's
+/// startup.
 const ELECTION_MAX: Duration = Duration::from_secs(2);
 
 /// Checks that a production node may accept a master key token for this route: either the route

@@ -157,9 +157,11 @@ pub(crate) async fn serve(
 struct ResponseContext<'a> {
     caller: Option<Caller>,
     limits: RateLimits<'a>,
-    /// Whether the request has top priority: it belongs to a page of a winner or of staff.
+    /// Whether the request has top priority, because it is for a page of staff or of a buyer who has won
+    /// an order.
     is_first: bool,
-    /// Whether it is the poll of a waiting client that has a connection of its own to this node.
+    /// Whether the request is a poll from a waiting client that is connected directly to this node,
+    /// without a proxy.
     is_direct_poll: bool,
     /// The body was not read to its end.
     leaves_body: bool,
@@ -261,7 +263,7 @@ async fn admit<'a>(
     request_state::count_load(app);
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let visit = parts.extensions.get::<Priority>().copied();
-    // The limit by address comes first, so that a flood costs no verification of tokens.
+    // Apply the per-address rate limit first, so that a flood of requests causes no token verification.
     known.limits.check_client(app, route, (peer, &parts.headers), visit)?;
     if uri_is_too_long(&parts.uri) {
         return Err(Problem::new(Code::UriTooLong));
@@ -341,8 +343,8 @@ async fn shed(
     } else if caller.is_some() || route.operation.verb != Verb::Get {
         shedder.give_way();
     } else if route.is_polled && request.uri.query() == Some("consistency=local") {
-        // Queue polls instead of refusing them: serving costs no more, and
-        // the response slows the client down.
+        // Queue polls instead of refusing them: serving one costs no more than a refusal, and the poll
+        // interval in the response slows the client down.
         shedder.queue_watcher().await;
     } else if matches!(route.budget, Budget::PublicRead | Budget::Image)
         && shedder.refuses_watcher()
@@ -450,7 +452,8 @@ fn respond(
     if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
         headers.insert(header::CACHE_CONTROL, const { HeaderValue::from_static("no-store") });
     }
-    // A client of a drained node connects again, and its load balancer picks another node.
+    // Close the connection if the body is unread or the node is drained. A drained node's client then
+    // reconnects, and its load balancer picks another node.
     if known.leaves_body || app.node.is_in(Mode::Drained) {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
@@ -574,7 +577,8 @@ fn success(
     if answer.is_cacheable {
         let control = const { HeaderValue::from_static("public, max-age=1") };
         headers.insert(header::CACHE_CONTROL, control);
-        // Staff see more than the public, and a client that has written must not get an older copy.
+        // Shared caches must vary by these headers: staff see more than the public, and a client that
+        // has written must not get an older copy.
         firstcome_http::vary_by(headers, "authorization, min-revision");
     }
     let for_good = answer.immutable_tag.as_ref().map(|_| "public, max-age=31536000, immutable");

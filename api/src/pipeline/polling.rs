@@ -10,12 +10,14 @@ use crate::app::App;
 use crate::limit::local_proxy::X_FORWARDED_FOR;
 
 const SECONDS_MIN: u32 = 2;
-/// With jitter and a cached response, a pause or a new opening time still shows within a minute. It
-/// is also below the default idle timeout, so a poll finds its connection open.
+/// The longest poll interval. Even with jitter and a cached response, a paused sale or a new opening
+/// time shows within a minute. It is also below the default idle timeout, so a poll finds its connection
+/// open.
 const SECONDS_MAX: u32 = 45;
-/// The target for all of a node's connections together: a few percent of one core.
+/// The target rate of polls over all of a node's connections. It costs a few percent of one core.
 const POLLS_PER_SECOND: usize = 1000;
-/// The seconds added at full load. Behind a proxy, the number of connections says little.
+/// The seconds added to the poll interval at full load. Load matters because, behind a proxy, the number
+/// of connections says little about the crowd's size.
 const LOAD_SECONDS: u32 = 20;
 
 /// Returns how many seconds a waiting client should pause between polls, from the time until the

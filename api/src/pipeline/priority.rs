@@ -20,7 +20,8 @@ use crate::limit::kind::Budget;
 
 /// How long a buyer keeps top priority after their order is paid or ended, to see the result.
 const AFTER_ORDER_MS: i64 = 10 * 60_000;
-/// How long a new entry gives its buyer purchase priority, to load the confirmation page.
+/// How long a buyer has purchase priority after joining a waitlist, so that they can load the
+/// confirmation page.
 const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
@@ -70,7 +71,8 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     let mut priority = rank(app, caller);
     let mut is_shed = false;
     if priority == Priority::Watcher && shedder.refuses_watcher() {
-        // This node may not have applied the order that the buyer has just won.
+        // Catch up before refusing a signed-in buyer: this node may not have applied the order that
+        // gives them priority yet.
         if caller.is_some() && app.linearize().await.is_ok() {
             priority = rank(app, caller);
         }
@@ -149,7 +151,8 @@ fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     ring.own.refresh.all().find(|(_, mac)| token.verify(mac.clone()))?;
     let id: SessionId = token.session().parse().ok()?;
     let session = app.node.read(|rows| rows.get::<Session>(id)).ok()??;
-    // The previous token stays valid for a while.
+    // Accept the current refresh token and the previous one, which stays valid for a while after a
+    // renewal.
     if token.generation.saturating_add(1) < session.generation {
         return None;
     }

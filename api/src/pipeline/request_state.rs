@@ -21,8 +21,8 @@ struct RequestState {
     is_protected: Cell<bool>,
 }
 
-/// Marks the response to a purchase, a winner, staff, a payment provider or a witness of a draw. Its
-/// connection is not closed to make room, however slowly the client reads.
+/// Marks a response whose connection is not evicted, however slowly the client reads. It is for
+/// purchases, buyers who have won an order, staff, payment providers and clients that verify a draw.
 #[derive(Clone, Copy)]
 pub(crate) struct Protected;
 

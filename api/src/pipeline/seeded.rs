@@ -1,6 +1,7 @@
-//! The faulty code of this crate's seeded bugs. None of it runs unless a test arms the bug.
+//! The deliberate bugs that tests can inject into this crate. None of the faulty code runs unless a test
+//! arms its bug.
 //!
-//! The correct code calls each function, which does nothing while its bug is not armed.
+//! Production code calls each function, which does nothing while its bug is not armed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

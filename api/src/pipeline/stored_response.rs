@@ -59,7 +59,8 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
         return Ok(response);
     }
     let response = handler(call).await?;
-    // If the request itself has moved the leadership, this node may not have heard from the new leader yet.
+    // Expect a leader if there was one before the handler ran: the request itself may have transferred
+    // leadership to a node that this one has not heard from yet.
     let expects_leader = had_leader || app.node.leader_name().is_some();
     if app.node.level().has(Feature::StoredResponses) && expects_leader {
         // The request has succeeded, even if its response cannot be stored.
@@ -80,7 +81,7 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
 fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
     let mut mac = call.fingerprint_key()?;
     let body = serde_json::from_slice(&call.body).unwrap_or_else(|_| {
-        // The body is a file, or empty.
+        // The body is not JSON, but a file or empty, so hash its raw bytes.
         feed(&mut mac, &call.body);
         Json::Null
     });

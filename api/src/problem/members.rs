@@ -1,6 +1,7 @@
-//! The members that some problem documents have beyond the common ones.
+//! The extra JSON members that some problem documents (error responses) have beyond the common ones.
 //!
-//! `/openapi.json` describes them from this table, and a debug build refuses a member that it lacks.
+//! `/openapi.json` describes them from this table, and a debug build rejects any member that is missing
+//! from the table.
 
 use serde_json::Value;
 

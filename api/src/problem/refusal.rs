@@ -1,4 +1,5 @@
-//! Problems for refusals (a rule said no) and failures (the command has no outcome).
+//! Error responses for refusals, where a domain rule rejected the command, and for failures, where the
+//! command has no outcome.
 
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::payment_word;
@@ -245,7 +246,8 @@ fn sold_out(pool: PoolId, available: Option<u64>, waitlist: bool) -> Problem {
 
 impl From<Failure> for Problem {
     fn from(failure: Failure) -> Self {
-        // Whatever the reason, a client in doubt must be told to retry with the same key.
+        // If the command may have been executed, the client must be told to retry with the same
+        // idempotency key, whatever the failure's reason.
         if failure.executed == Executed::Maybe {
             let problem = Self::new(Code::OutcomeUnknown).executed(Executed::Maybe);
             return match failure.reason {

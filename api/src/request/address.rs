@@ -18,7 +18,7 @@ pub(crate) fn clean_address(
     default: Country,
     fields: &mut Fields,
 ) -> DeliveryAddress {
-    // Responses show a missing number as an empty text, which a client may send back.
+    // Treat an empty phone number as missing: responses show it that way, and a client may send it back.
     let phone = Some(sent.phone.as_str()).filter(|it| !it.trim().is_empty());
     let phone = fields.phone_if_any(format!("{at}/phone"), phone);
     clean_except_phone(DeliveryAddress { phone, ..sent }, at, default, fields)

@@ -22,7 +22,8 @@ use crate::request::tidy;
 /// The whole body must arrive within this time. Uploads, which may be larger than JSON, get a minute.
 const BODY_TIME: Duration = Duration::from_secs(10);
 const UPLOAD_TIME: Duration = Duration::from_mins(1);
-/// A body that the client sends together with the head arrives within this time.
+/// How long to wait for a body that should arrive at once, because the client sent it together with the
+/// request head.
 const PROMPT_TIME: Duration = Duration::from_millis(20);
 const DISCARDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 

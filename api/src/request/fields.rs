@@ -33,7 +33,7 @@ const LISTED_MAX: usize = 100;
 pub(crate) struct Fields {
     errors: Vec<FieldError>,
     unlisted: usize,
-    /// Pointers of texts that grew when they were tidied, each with its length as typed.
+    /// The JSON pointer and the length as typed of each text that normalisation made longer.
     grown: Vec<(String, usize)>,
 }
 
@@ -278,7 +278,7 @@ impl Fields {
         self.finish()
     }
 
-    /// Nothing if all fields are valid, else one problem that lists the invalid ones.
+    /// Fails with one problem that lists the invalid fields, if there are any.
     pub(crate) fn finish(self) -> Result<(), Problem> {
         if self.errors.is_empty() { Ok(()) } else { Err(self.into_problem()) }
     }

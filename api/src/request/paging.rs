@@ -68,7 +68,7 @@ impl Position for u64 {
     }
 }
 
-/// A day and the number of a payment provider.
+/// A position in a list that is sorted by day and then by the payment provider's number.
 impl Position for (u32, u8) {
     fn write(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(Key::of(self).as_slice());
@@ -79,7 +79,7 @@ impl Position for (u32, u8) {
     }
 }
 
-/// A deadline and its order.
+/// A position in a list of orders that is sorted by deadline and then by order id.
 impl Position for (Millis, OrderId) {
     fn write(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(Key::of(self).as_slice());

@@ -11,7 +11,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::problem::{Code, Problem};
 
-/// A browser needs four bytes per pixel, and a small file can declare billions of pixels.
+/// The maximum number of pixels in an uploaded picture. A browser needs four bytes of memory per pixel,
+/// and a small file can declare billions of pixels.
 const PIXELS_MAX: u64 = 100_000_000;
 
 const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";

@@ -8,9 +8,11 @@ use unicode_normalization::char::is_combining_mark;
 
 /// The lengths of an order number without its suffix, for up to 34 billion log entries.
 const NUMBER_CHARS: std::ops::RangeInclusive<usize> = 6..=8;
-/// A shorter part of a reference or a phone number would match by chance.
+/// The minimum length for matching part of a reference or a phone number. Shorter texts would match by
+/// chance.
 const PART_CHARS_MIN: usize = 6;
-/// The end of a phone number, which is the same with and without its country code.
+/// How many final digits of a phone number are compared. They are the same with and without its country
+/// code.
 const PHONE_DIGITS: usize = 8;
 /// Letters that Unicode does not split into a letter and an accent, and the way banks write umlauts.
 const SPELLINGS: [(&str, &str); 12] = [
@@ -37,11 +39,11 @@ const STREET_CHARS_MIN: usize = 3;
 /// A search text, prepared for comparing.
 #[derive(Default)]
 pub(crate) struct SearchText {
-    /// The orders whose ids, or whose payments' ids, it contains.
+    /// The orders whose order ids or payment ids occur in the search text.
     pub(crate) ids: Vec<OrderId>,
-    /// Its words with their hyphens, as in `K0F3QZ-2`.
+    /// The words of the search text with their hyphens kept, as in `K0F3QZ-2`.
     tokens: Vec<String>,
-    /// Its words in lower case, without accents.
+    /// The words of the search text in lower case, without accents.
     words: Vec<String>,
     /// The concatenation of `words`, without separators.
     compact: String,

@@ -38,7 +38,7 @@ pub(crate) fn codes(body: &mut Json<'_>) {
 pub(crate) fn blanks(body: &mut Json<'_>) -> bool {
     let mut found = false;
     each_text(body, "", &mut |name, member| {
-        // Clients expect the code `invalid` for an empty phone number, which `null` would not give.
+        // Do not read a blank `phone` as `null`: clients expect the error code `invalid` for it.
         if let Json::Text(text) = member
             && name != "phone"
             && blank::filled(text).is_none()

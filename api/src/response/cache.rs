@@ -16,8 +16,9 @@ use crate::response::success::{ApiResponse, SharedResponse};
 
 /// Each request maps to one slot, and evicts whatever was there.
 const SLOTS: usize = 256;
-/// Together with `SLOTS`, this bounds the memory: a default page of long descriptions fits. A typed
-/// body has no length to check, so its handler must keep it small.
+/// The largest response body that is cached, which fits a default page of long descriptions. Together
+/// with `SLOTS`, it bounds the cache's memory. A body that is cached as a Rust value has no length to
+/// check, so its handler must keep it small.
 const BODY_BYTES_MAX: usize = 128 << 10;
 
 /// The time of a read, which also tracks how long the result stays valid.
@@ -44,7 +45,8 @@ impl ReadTime {
     }
 }
 
-/// All that a public response depends on, besides rows and time.
+/// The key of a cached public response: everything that the response depends on, apart from the stored
+/// state and the time.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct CacheKey<'a> {
     pub(crate) operation: &'static str,
@@ -63,7 +65,7 @@ struct Entry {
 /// The responses of one node.
 pub(crate) struct ResponseCache {
     slots: Vec<Mutex<Option<Entry>>>,
-    /// Keyed, so that an attacker cannot force collisions with a sale's slot.
+    /// Randomly keyed, so that an attacker cannot craft requests that collide with a sale's cache slot.
     hasher: RandomState,
 }
 

@@ -1,5 +1,5 @@
-//! What a read adds to an order from other rows. The response to a write is built from its stored
-//! outcome alone, and does not have these fields.
+//! Adds the fields of an order response that come from other rows. Only reads have them, because the
+//! response to a write is built from its stored outcome alone.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
@@ -12,7 +12,8 @@ use firstcome_storage::query::ReadView;
 
 use super::variant_images;
 
-/// Fills in the pictures of an order's lines, since when it is being packed, and whether a transfer may come.
+/// Fills in the pictures and pickup instructions of an order's lines, the time at which packing began,
+/// and whether the order may still receive a bank transfer.
 pub(crate) fn add_details(view: &ReadView, order: &Order, body: &mut OrderBody) {
     variant_images::add_to_order(view, body);
     for (shown, line) in body.lines.iter_mut().zip(&order.lines) {
@@ -31,18 +32,20 @@ pub(crate) fn add_actions(
     now: Millis,
     body: &mut OrderBody,
 ) {
-    // The revision only has to be later than any that the rows hold.
+    // Use an arbitrary high revision for this simulation. It only has to be later than any in the stored
+    // rows.
     let stamp = Stamp { revision: Revision::new(u64::MAX / 4), now };
     let mut possible = actions::possible(view, order, reader, actor, stamp);
-    // At feature level 6, the route refuses to cancel an order that is being packed, but the rules do not.
+    // Do not offer the buyer to cancel an order that is being packed. At feature level 6 the domain
+    // rules would allow it, but the route refuses it.
     if reader == Reader::Buyer && label::packed_at(view, order).is_some() {
         possible.retain(|action| *action != OrderAction::Cancel);
     }
     body.actions = Some(possible.into_iter().map(|it| it.as_str().into()).collect());
 }
 
-/// Returns the private note of an order whose texts are opened. Only responses to staff may have it, so
-/// [`OrderBody::of`] leaves it out.
+/// Returns the private staff note of an order whose texts are already decrypted. Only responses to staff
+/// may include it, so [`OrderBody::of`] leaves it out.
 pub(crate) fn staff_note(order: &Order) -> Option<String> {
     Some(order.extra.staff_note.as_ref()?.readable()?.to_owned())
 }

@@ -2,7 +2,8 @@
 
 use std::str::FromStr;
 
-/// Standard schemes from which no page sends requests. Any other may be an app's own.
+/// Standard URL schemes from which no page sends requests. Any other scheme is accepted, because it may
+/// be an app's custom scheme.
 const NOT_OF_APPS: [&str; 14] = [
     "about",
     "blob",
@@ -24,7 +25,8 @@ const NOT_OF_APPS: [&str; 14] = [
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct OriginPattern {
     text: String,
-    /// Why it matches nothing. Earlier releases accepted such entries, so they are not refused.
+    /// Why no origin can match this entry, if that is the case. Earlier releases accepted such entries,
+    /// so they are not refused.
     defect: Option<&'static str>,
 }
 

@@ -20,7 +20,8 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// More than the variants of one sale. A place takes two bytes.
+/// The maximum number of cached draw outcomes, which is more than one sale has variants. Each place in a
+/// draw takes only two bytes.
 const DRAWS_MAX: usize = 256;
 /// Places that are read at a time.
 const PAGE_ROWS: u32 = 1_000;

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 
 use crate::limit::budget::SMALL_BODY_BYTES;
 
-/// Enough for all sizes of three products with eight photos each.
+/// The size of the picture cache: enough for all sizes of three products with eight photos each.
 const BYTES_MAX: usize = 8 << 20;
 
 /// Returns what a chunk counts against [`BYTES_MAX`]. The minimum bounds the number of chunks, which an

@@ -28,12 +28,14 @@ use crate::limit::client::ClientAddress;
 use crate::limit::key::{self, network};
 use crate::problem::{Code, Problem};
 
-/// Proxies close connections that are silent for a minute, and some earlier.
+/// The interval between heartbeats on an event stream. Proxies close connections that are silent for a
+/// minute, and some do so earlier.
 pub(crate) const HEARTBEAT: Duration = Duration::from_secs(15);
 /// The media type.
 pub(crate) const MEDIA: &str = "text/event-stream";
 
-/// When a refused client should retry. Streams are long-lived, so sooner would not help.
+/// The range of `Retry-After` values for a refused event stream. Streams are long-lived, so an earlier
+/// retry would not help.
 const RETRY_SECONDS: RangeInclusive<u32> = 30..=60;
 /// Maximum number of streams per account.
 const ACCOUNT_MAX: usize = 5;
@@ -46,7 +48,8 @@ enum Client {
     Account(UserId),
     /// The anonymous clients at an address.
     Anonymous(IpAddr),
-    /// All watchers at an address. They share its connection limit with its buyers.
+    /// All visitors' streams from one IP address. They share that address's connection limit with the
+    /// buyers there.
     Address(IpAddr),
     /// All watchers in an IPv6 /48, which has a connection limit too.
     Network(key::Client),

@@ -64,7 +64,7 @@ pub(crate) fn staff_user_body(keys: &Keys, user: &User) -> Result<StaffUserBody,
     })
 }
 
-/// A user with no stored data has no row, and so no timestamps.
+/// A user's creation and update times. They are `None` for a user who has no stored row.
 struct Stamps {
     created_at: Option<String>,
     updated_at: Option<String>,

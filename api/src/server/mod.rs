@@ -105,8 +105,9 @@ async fn accept_all(
     let (stop, stopping) = watch::channel(false);
     loop {
         let next = async {
-            // A node that is behind will soon have room. Without a spare slot, a client that expects TLS
-            // could not even be told that the node is full.
+            // When the node is full, leave new connections in the kernel's queue in two cases. An
+            // overloaded node will soon have room again. And without a spare slot, a TLS client could
+            // not even be told that the node is full.
             let should_wait = || gate.is_overloaded() || (!slots.has_spare() && tls().is_some());
             slots.wait_for_room(should_wait).await;
             listener.accept().await
@@ -159,7 +160,8 @@ async fn accept_all(
     }
     drop((listener, stopping));
     stop.send_replace(true);
-    // Each connection holds a receiver.
+    // Each connection holds a receiver of `stop`, so the channel closes when the last connection has
+    // ended.
     if timeout(DRAIN_TIME, stop.closed()).await.is_err() {
         tracing::warn!("connections were still open after the drain timeout");
     }
@@ -198,8 +200,8 @@ async fn encrypted(
     }
 }
 
-/// Performs the TLS handshake when it is this connection's turn. A client that is over its share of CPU time
-/// is delayed first. No time limit of the client's runs while it waits for the node.
+/// Performs the TLS handshake when it is this connection's turn. A client that is over its share of CPU
+/// time is delayed first. Time spent waiting for the node does not count towards the client's timeouts.
 async fn shake_hands(
     tls: TlsAcceptor,
     stream: TcpStream,

@@ -23,8 +23,8 @@ const READY: &str = "/readyz";
 const ALARMS: &str = "/alarmz";
 const HEALTH: [&str; 4] = [LIVE, READY, ALARMS, "/metrics"];
 
-/// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
-/// for its peers from one that hangs.
+/// Answers requests from the moment the port is open, even while the node is still starting. Monitoring
+/// can then tell a node that waits for its peers from one that hangs.
 #[derive(Clone)]
 pub struct StartupGate {
     inner: Arc<Inner>,
@@ -101,7 +101,7 @@ impl StartupGate {
         drop(self.inner.routes.set(routes));
     }
 
-    /// Checks whether the node is behind with its work. One that is starting is not.
+    /// Checks whether the node is overloaded. Returns false while it is still starting.
     pub(crate) fn is_overloaded(&self) -> bool {
         let app = self.routes().and_then(|routes| routes.app.as_ref());
         app.is_some_and(|app| app.is_overloaded())

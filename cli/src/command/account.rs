@@ -51,7 +51,7 @@ enum Verb {
         /// File with your password; - is standard input. Without it, it is asked for.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
-        /// In place of the password: a code that `firstcome login --by-mail` has had mailed.
+        /// Instead of the password: a sign-in code, requested with `firstcome login --by-mail`.
         #[arg(long, value_name = "CODE", conflicts_with = "password_file")]
         sign_in_code: Option<String>,
     },

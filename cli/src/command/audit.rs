@@ -35,7 +35,8 @@ enum Verb {
     List(Paging),
     /// Read the whole log and recompute its hashes.
     Verify {
-        /// Number and hash of an entry as a node logged it; the log must still have it.
+        /// Sequence number and hash of an earlier entry, from a node's log output; fails unless the
+        /// audit log still contains it.
         #[arg(long, value_name = "SEQ:HASH")]
         head: Option<Head>,
     },

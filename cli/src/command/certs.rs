@@ -14,7 +14,8 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
 
-/// Allows for a first certificate order, which may wait ten minutes for the other hosts.
+/// How long to wait for an ACME certificate order. The first one may itself wait ten minutes for the
+/// other hosts.
 const ORDER_TIME: Duration = Duration::from_mins(15);
 
 #[derive(clap::Args)]
@@ -127,8 +128,8 @@ async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     } else {
         output::write(&own_certificate(&first));
         for other in client()?.get(op::get_certificates()).await?.other_names {
-            // An order can wait minutes for its name to answer, so its reported problem is shown instead of
-            // waiting here.
+            // Do not wait for a name that has a problem and no certificate yet: its order can wait
+            // minutes for the name to become reachable. Show the problem instead.
             let is_waiting = other.expires_at.is_none() && other.problem.is_some();
             let other =
                 if is_waiting { other } else { await_order(&client, Some(&other.name)).await? };

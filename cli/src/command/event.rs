@@ -14,7 +14,8 @@ use serde_json::Value;
 
 /// How often new events are asked for.
 const PERIOD: Duration = Duration::from_millis(500);
-/// The `--after` that means the oldest event that is kept. The API would refuse it once any has expired.
+/// The value of `--after` that starts at the oldest retained event. It is not sent to the API, which
+/// would refuse it once any event has expired.
 const OLDEST: &str = "0";
 
 #[derive(clap::Args)]

@@ -22,9 +22,11 @@ use crate::node;
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 /// How long a node may take to answer after it was started.
 const START_TIME: Duration = Duration::from_secs(30);
-/// A new node may have to fetch all data first.
+/// How long to wait for a node to become ready. This is long because a new node may have to fetch all
+/// data first.
 pub(super) const READY_TIME: Duration = Duration::from_mins(10);
-/// Longer than `RestartSec` of the unit: before that, systemd may still show an earlier failure.
+/// How long after a start to ignore failures that systemd reports. This exceeds the unit's `RestartSec`,
+/// during which systemd may still show an earlier failure.
 const RESTART_TIME: Duration = Duration::from_secs(4);
 const RESPONSE_TIME: Duration = Duration::from_secs(15);
 /// The lifetime of the local client's token, which is longer than any command waits.

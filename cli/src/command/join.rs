@@ -31,7 +31,7 @@ use crate::host::token::Token;
 use crate::host::unit;
 use crate::node::{self, permit};
 
-/// How long members get to elect a leader, or to start.
+/// How long to retry a join request while the cluster's members are starting or electing a leader.
 const RETRY_TIME: Duration = Duration::from_secs(10);
 const TOKEN_BYTES_MAX: usize = 8 << 10;
 
@@ -61,7 +61,8 @@ pub(crate) struct Args {
     /// A setting in which this host differs; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
     set: Vec<String>,
-    /// A token as an argument is refused here, because the error of clap would print it.
+    /// Catches a token given as an argument, so that it can be refused without clap printing the secret
+    /// in its error.
     #[arg(hide = true)]
     token: Option<String>,
 }
@@ -164,7 +165,8 @@ async fn install(
     }
     let (_echoing, mut request) = listen(args).await?;
 
-    // Written first, so that this host can repeat a request whose reply was lost.
+    // Save the request's secret before sending it, so that this host can repeat the request if the reply
+    // is lost.
     let secret_file = paths.dir().join("join.secret");
     let is_new = !paths.dir().exists();
     let earlier = std::fs::read_to_string(&secret_file).ok();

@@ -44,7 +44,7 @@ enum Verb {
     Init {
         /// Path of the new key file; must not exist yet.
         file: PathBuf,
-        /// Leave a key file that exists as it is, and succeed.
+        /// If the key file already exists, leave it unchanged and succeed.
         #[arg(long)]
         if_missing: bool,
     },
@@ -65,7 +65,7 @@ enum Verb {
         /// The copy, fetched from where you keep it.
         file: PathBuf,
     },
-    /// Sign and seal with this version from now on; every node must have it.
+    /// Sign and encrypt with this version of the master key from now on; every node must have it.
     Activate {
         /// Number of the version.
         number: u32,
@@ -75,7 +75,8 @@ enum Verb {
         /// Number of the version.
         number: u32,
     },
-    /// Replace a key of the cluster; what the old one made stays valid until it expires.
+    /// Replace one of the cluster's keys; tokens and codes made with the old key stay valid until they
+    /// expire.
     Rotate {
         /// access_token, refresh_token, email_code or email_index
         name: String,
@@ -141,7 +142,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 /// Has the shop compare a copy of the master key with its own. The key itself is not sent.
 async fn check(remote: &Remote, file: &Path, format: Format) -> anyhow::Result<Exit> {
     let keys = credentials::derive(&credentials::load(file)?)?;
-    // A host's key file lies beside its settings.
+    // Refuse a host's own key file, which is not a separate copy. It is recognized by its name and the
+    // `cluster.toml` beside it.
     if file.canonicalize()?.with_file_name("cluster.toml").exists() && file.ends_with(KEY_FILE) {
         let why = format!(
             "{} is a host's own key file, which would be lost with it: check the copy that you keep elsewhere",

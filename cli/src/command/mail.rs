@@ -13,7 +13,7 @@ use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, cells};
 use firstcome_terminal::parse;
 
-/// A node waits 12 s for the relay.
+/// The request timeout for a test mail. It exceeds the 12 s that the node waits for the SMTP server.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(clap::Args)]

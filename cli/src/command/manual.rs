@@ -31,7 +31,8 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
         Format::Json => output::json(&json!({ "name": file.name(), "text": text })),
         Format::Text | Format::Ids => output::line(text.trim_end()),
     }
-    // The note comes last, because the start of a long page has scrolled away.
+    // Print the pointer to the requested section last, because the start of a long page scrolls out of
+    // view.
     if let Some(Heading { text, line, .. }) = section(wanted, file) {
         output::remark(format, &format!("see \"{text}\" at line {line} of {}", file.name()));
     }

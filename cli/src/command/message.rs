@@ -82,7 +82,7 @@ fn audience(text: &str) -> Result<MessageAudience, &'static str> {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let key = if let Verb::Send { key, .. } = &args.verb { key.as_deref() } else { None };
-    // Counting reads every order.
+    // Use a long timeout, because the node reads every order to count the recipients.
     let client = args.remote.client_for_retries(key)?.with_min_timeout(TOTALS_TIME);
     let is_sale = |id: &str| id.starts_with(SaleId::PREFIX);
     let call = match args.verb {

@@ -299,7 +299,8 @@ impl Cli {
 
 /// Runs a client on one thread; the other cores are for the nodes it talks to.
 fn wait(work: impl Future<Output = anyhow::Result<Exit>> + 'static) -> anyhow::Result<Exit> {
-    /// Boxed, because the runtime would be compiled for each command.
+    /// Runs `work` to completion. The future is boxed so that the runtime's generic code is compiled
+    /// once, not once per command.
     fn run(work: Pin<Box<dyn Future<Output = anyhow::Result<Exit>>>>) -> anyhow::Result<Exit> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.context("cannot start the runtime")?.block_on(work)

@@ -26,7 +26,7 @@ use super::order::OrderName;
 use super::price::Price;
 
 const PAYMENT: &str = "Payment id (pay_...), or the id or number of its order";
-/// How long `reconcile` waits for the report, and how long between two looks.
+/// How long `reconcile` waits for the report, and the pause between polls.
 const REPORT_TIME: Duration = Duration::from_mins(10);
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
 
@@ -51,7 +51,7 @@ pub(crate) struct Args {
     verb: Verb,
 }
 
-/// What the provider's books show.
+/// The outcome of a payment according to the provider's records.
 #[derive(Clone, Copy, ValueEnum)]
 enum Outcome {
     /// The provider took the money.
@@ -62,7 +62,7 @@ enum Outcome {
     Refunded,
 }
 
-/// Payment providers that keep books.
+/// The payment providers whose transactions can be compared with the shop's orders.
 #[derive(Clone, Copy, ValueEnum)]
 enum Provider {
     Toss,
@@ -72,7 +72,8 @@ enum Provider {
 /// Why a payment needs attention.
 #[derive(Clone, Copy, ValueEnum)]
 enum Attention {
-    /// Money has to go back and is not confirmed back, also money that was paid by transfer.
+    /// Money is owed to the buyer and its refund is not confirmed yet. This includes money paid by bank
+    /// transfer.
     Owed,
     /// Staff must look at it, for example after a failed refund, a dispute, or a difference with the
     /// other shop.
@@ -132,7 +133,7 @@ enum Verb {
     Resolve {
         #[arg(help = PAYMENT)]
         id: OrderName,
-        /// What the provider's books show.
+        /// The outcome of the payment according to the provider's records.
         #[arg(long)]
         outcome: Outcome,
         /// How you know the outcome, for the audit log.
@@ -146,9 +147,9 @@ enum Verb {
         #[arg(long)]
         amount: Option<Price>,
     },
-    /// Admins: compare the books of a payment provider with the orders, and wait for the report.
+    /// Admins: compare a payment provider's transactions with the orders, and wait for the report.
     ///
-    /// Each day is also compared by itself, an hour after its end.
+    /// Each day is also compared automatically, an hour after it ends.
     Reconcile {
         /// Day to reconcile, in UTC, such as 2026-12-21.
         #[arg(long)]
@@ -157,7 +158,7 @@ enum Verb {
         #[arg(long)]
         provider: Provider,
     },
-    /// Staff: list what the books of payment providers said about each day.
+    /// Staff: list the daily comparisons of payment providers' transactions with the orders.
     Reconciliations(Paging),
 }
 

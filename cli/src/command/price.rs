@@ -9,7 +9,8 @@ use firstcome_input::number::{self, PercentError};
 use firstcome_input::price::{self, PriceError};
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// A price whose currency may be left out, where the shop, a product or an order has one.
+/// A price as typed on the command line. Its currency may be left out if the shop, a product or an order
+/// supplies one.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Price {
     typed: String,

@@ -53,7 +53,7 @@ enum Verb {
         /// Compare these files from --save, instead of reading a data directory.
         #[arg(value_name = "FILE", conflicts_with_all = ["save", "config", "data_dir"])]
         files: Vec<PathBuf>,
-        /// Write this node's facts to a file, to compare them with those of other survivors.
+        /// Save this node's status to a file, to compare it with the other surviving nodes.
         #[arg(long, value_name = "FILE")]
         save: Option<PathBuf>,
         #[command(flatten)]

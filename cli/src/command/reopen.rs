@@ -32,12 +32,13 @@ pub(crate) struct Args {
     /// tell their buyers.
     #[arg(long)]
     refund_unknown: bool,
-    /// Draw this sale although it may have been drawn with other entries; may be repeated.
+    /// Run this sale's draw even though it may already have run, with other entries, before the restore;
+    /// may be repeated.
     #[arg(long, value_name = "sal_...", value_parser = parse_sale)]
     draw: Vec<SaleId>,
-    /// Open the shop although payments have no order or are unchecked, or the bucket has later orders.
-    /// With --refund-unknown, also refund although the bucket cannot be read, or this is a copy for a
-    /// rehearsal.
+    /// Open the shop even if payments have no order or are unchecked, or the backup bucket has newer
+    /// orders. With --refund-unknown, also refund if the bucket cannot be read, or if this shop is a
+    /// copy for a rehearsal.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -97,8 +98,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         .await
 }
 
-/// Returns the sales whose doubtful draws go ahead. It asks about each that `--draw` does not name. If
-/// it cannot ask, only those go ahead that must give the same result.
+/// Returns the ids of the sales whose draws go ahead although they may already have run before the
+/// restore. These are the sales named by `--draw`, and those that the operator confirms at a prompt.
+/// Without a prompt, an unnamed draw goes ahead only if it must give the same result.
 fn chosen_draws(args: &Args, draws: &[DoubtfulDraw]) -> anyhow::Result<Vec<String>> {
     let mut chosen: Vec<String> = args.draw.iter().map(ToString::to_string).collect();
     for DoubtfulDraw { sale_id, title, same_result, .. } in draws {

@@ -38,13 +38,14 @@ pub(crate) struct Args {
     /// Form a new cluster if the data directories of all nodes are empty.
     #[arg(long)]
     bootstrap: bool,
-    /// Like --bootstrap, but only if the empty file DIR.new is beside the data directory. `firstcome
-    /// init` creates it, and the first start removes it. With the DIR.join of `firstcome join`, the
-    /// node joins instead.
+    /// Like --bootstrap, but only if the empty file DIR.new exists beside the data directory DIR.
+    /// `firstcome init` creates that file, and the first start removes it. If `firstcome join` has
+    /// created DIR.join, the node joins a cluster instead.
     #[arg(long)]
     form_once: bool,
-    /// For a container: with an empty data directory, ask the nodes of cluster.nodes. Then form the shop
-    /// if all of them are empty, join it, or replace the lost member of this name.
+    /// For containers: if the data directory is empty, ask the nodes in cluster.nodes. Form a new shop
+    /// if they are all empty too. Otherwise join their shop, or replace its lost member of the same
+    /// name.
     #[arg(long, requires = "config", conflicts_with_all = ["bootstrap", "form_once"])]
     form_or_join: bool,
     /// Refuse to start with anything that is for development only.
@@ -59,7 +60,8 @@ pub(crate) struct Args {
     /// Override one setting; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
     set: Vec<String>,
-    /// Let admins move log time forward: deadlines of days are tried in milliseconds. For tests only.
+    /// Let admins move the cluster's clock forward, to test long deadlines without waiting. For tests
+    /// only.
     #[arg(long)]
     test_clock: bool,
     /// Print every setting with its value and origin, then exit.

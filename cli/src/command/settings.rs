@@ -67,7 +67,7 @@ fn parse_change(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or_else(wrong)?;
     let name = name.trim();
     if name == "limit_by" {
-        // `settings show` prints it as a JSON list.
+        // Also accept a JSON list, because `settings show` prints `limit_by` in that form.
         let list = serde_json::from_str::<Vec<String>>(value).map(Value::from);
         return Ok((name.to_owned(), list.or_else(|_| identities(value))?));
     }

@@ -12,16 +12,16 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
 use super::shop;
 
-/// The flags for which a date alone means the start of that day: their time begins something, or only its
-/// day matters.
+/// The flags for which a date without a time means the start of that day, because they mark the start of
+/// a period or only their day matters.
 const BEGINNINGS: [&str; 4] =
     ["--opens-at", "--entries-open-at", "--placed-after", "--received-at"];
 
-/// Converts the time typed for `flag` to RFC 3339, asking the shop for its clock or time zone if
-/// needed. Returns `None` if nothing was typed.
+/// Converts the time typed for `flag` to RFC 3339, asking the shop for its clock or time zone if needed.
+/// Returns `None` if nothing was typed.
 ///
-/// What cannot be read gets a note with the cause and goes to the node as it is, because scripts
-/// expect the node's refusal and its problem document.
+/// If the text cannot be parsed, prints the cause and returns the text unchanged, because scripts expect
+/// the node to refuse it with a problem document.
 pub(super) async fn resolve(
     client: &Client,
     flag: &str,

@@ -52,7 +52,7 @@ pub(crate) struct Args {
 
 /// Whether this host's node is still a member of a cluster.
 enum Membership {
-    /// It has other members, which the client can ask to remove this one.
+    /// The node's cluster has other members, which the client can ask to remove this node.
     Shared(Box<Client>, Box<InstallationBody>),
     /// It is the only member.
     Last,
@@ -66,7 +66,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let paths = InstallPaths::new(args.dir.as_deref())?;
     let config = paths.installed()?;
     let kept = kept_paths(&paths, config.as_ref());
-    // With `--dir`, only a key proves that folders called `data` and `backups` are ours.
+    // Without settings, continue only for `--purge` and if the key file exists. With `--dir`, nothing
+    // else proves that the folders `data` and `backups` belong to firstcome.
     if config.is_none() && !(args.purge && paths.key_file().exists()) {
         let why = format!(
             "there is nothing to uninstall: {} does not exist",
@@ -208,7 +209,8 @@ fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
 async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> anyhow::Result<()> {
     let own = shop.members.iter().find(|it| it.name == shop.node);
     let id = &own.context("the node is not among the members of its cluster")?.id.to_string();
-    // Buyers move to the other hosts first. A cluster of two refuses this, and the removal still works.
+    // Drain the node first, so that buyers move to the other hosts. A cluster of two refuses the drain,
+    // but the removal still works.
     let is_drained = client.send_ok(op::drain_member(id)).await.is_ok();
     // The node may exit before it responds, so only a clear refusal counts as a failure.
     let response = client.send(op::remove_member(id)).await.ok();
@@ -254,7 +256,8 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
         unit::stop(name)?;
         drop(unit::run("systemctl", &["reset-failed", &format!("firstcome@{name}")]));
     }
-    // A package has created the user, and removes it too.
+    // If the program comes from a package, that package created the service's user and will also remove
+    // it.
     let is_packaged = text.as_deref().and_then(unit::program_in).is_some_and(program::is_packaged);
     if !is_packaged && unit::run("id", &[USER]).is_ok() {
         // The next user that is created may get the same id, and must not own the master key.

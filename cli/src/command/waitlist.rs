@@ -37,7 +37,8 @@ pub(crate) struct Args {
 enum Verb {
     /// Take a place in line, or enter a draw; at its turn, it becomes an unpaid order.
     Join {
-        /// Sale (sal_...) that is sold out or has a draw; in a sale over variants, that of the variant.
+        /// Sale (sal_...) that is sold out or has a draw. If it has variants, use the variant's own sale
+        /// id.
         #[arg(long, required_unless_present = "product", conflicts_with = "product")]
         #[arg(value_parser = parse::id)]
         sale: Option<String>,

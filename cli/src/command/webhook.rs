@@ -63,13 +63,13 @@ enum Verb {
         /// Send events to another URL.
         #[arg(long, value_name = "URL", group = "change")]
         to: Option<String>,
-        /// A type of event that is sent from now on, instead of those so far; repeat it for more.
+        /// Event type to send from now on, replacing the current types; repeat it for several.
         #[arg(long = "event", value_name = "TYPE", group = "change")]
         events: Vec<String>,
         /// Send events of all types.
         #[arg(long, group = "change", conflicts_with = "events")]
         all_events: bool,
-        /// Go on sending, from where it stopped.
+        /// Resume sending events from where the webhook stopped.
         #[arg(long, group = "change")]
         enable: bool,
         /// Send nothing until it is enabled.
@@ -87,7 +87,8 @@ enum Verb {
         /// Webhook id (whk_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// How long the old secret signs as well, up to 168h; 0s if others know it.
+        /// How long the old secret still signs events along with the new one, up to 168h. Use 0s if it
+        /// has leaked.
         #[arg(long, default_value = "24h")]
         #[arg(value_name = parse::DURATION, value_parser = parse::seconds)]
         overlap: u64,
@@ -104,7 +105,8 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Send again what came after an event, with the same ids; a later event skips what is between.
+    /// Resend everything after the given event, with the same ids. Naming an event ahead of the
+    /// webhook's position skips those in between.
     Replay {
         /// Webhook id (whk_...).
         #[arg(value_parser = parse::id)]

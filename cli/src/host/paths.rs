@@ -204,7 +204,8 @@ impl InstallPaths {
                 kept.display()
             ));
         }
-        // A file with the same key keeps its comments, which record the version numbers that were used.
+        // If the key file still exists, it holds the same key. Keep its text, because its comments
+        // record which version numbers were used.
         let text = fs::read_to_string(&key).unwrap_or(text);
         self.write_private(&key, &text)?;
         settings.files.iter().try_for_each(|(name, text)| {
@@ -245,7 +246,8 @@ impl InstallPaths {
             chown(&self.dir, Some(0), Some(group))?;
             fs::set_permissions(&self.dir, Permissions::from_mode(0o750))?;
         }
-        // A directory that exists may be a network disk, whose owner is not ours to change.
+        // Take ownership only of writable directories that are missing. An existing one may be a network
+        // disk, whose owner must not be changed.
         let missing = writable.iter().map(PathBuf::as_path).filter(|dir| !dir.exists());
         let usual =
             Some(Path::new(SYSTEM_BACKUPS)).filter(|dir| self.is_system && !is_mount_point(dir));

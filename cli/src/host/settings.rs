@@ -17,12 +17,12 @@ use firstcome_services::names::{BrowserPorts, Site};
 use firstcome_terminal::exit::ExitError;
 use serde::{Deserialize, Serialize};
 
-/// The ports where the other commands look by default.
+/// The default API and peer ports. Other commands connect to these unless told otherwise.
 pub(crate) const API_PORT: u16 = 7400;
 pub(crate) const PEER_PORT: u16 = 7410;
 
 pub(crate) const KEY_FILE: &str = "master.key";
-/// Where a host keeps its backups: in this directory of the system, or in this one below `--dir`.
+/// The default backup directory of a system-wide installation, and the name of the one below `--dir`.
 pub(crate) const SYSTEM_BACKUPS: &str = "/var/backups/firstcome";
 pub(crate) const BACKUP_DIR: &str = "backups";
 /// How long a host keeps its backups.

@@ -14,7 +14,8 @@ use firstcome_terminal::exit::ExitError;
 use sha2::{Digest as _, Sha256};
 
 const PREFIX: &str = "fcj_";
-/// The checksum tells a damaged copy from a token that the shop refuses.
+/// The length of the token's checksum, which distinguishes a badly copied token from one that the shop
+/// refuses.
 const CHECKSUM_BYTES: usize = 4;
 
 #[derive(PartialEq, Eq)]

@@ -49,7 +49,8 @@ pub(crate) fn program_in(text: &str) -> Option<&str> {
 pub(crate) fn with_additions(new: &str, old: &str) -> String {
     const ADDABLE: [&str; 5] =
         ["BindPaths=", "BindReadOnlyPaths=", "ReadWritePaths=", "Environment=", "EnvironmentFile="];
-    // Release 0.4.0 made its program visible to the service in this way.
+    // Release 0.4.0 wrote this line to make its program visible to the service, so it does not count as
+    // an operator's addition.
     let of_program = format!("BindReadOnlyPaths={}", quoted(program_in(old).unwrap_or_default()));
     let is_added = |line: &&str| {
         ADDABLE.iter().any(|key| line.starts_with(key))

@@ -16,7 +16,8 @@ use super::listen::{Server, listen};
 pub(super) const SETTING: &str = "node.listen.https";
 
 const PERIOD: Duration = Duration::from_millis(50);
-/// How often a node that cannot sell calls its peers, and tries a port that was taken.
+/// How often a node polls its peers while it cannot sell, or retries binding an HTTPS port that was in
+/// use.
 const SLOW_PERIOD: Duration = Duration::from_millis(500);
 
 /// How long a node that can sell may keep the port closed before that raises an alarm. A node that has
@@ -97,7 +98,8 @@ impl Browsers {
                     }
                 }
             }
-            // A node that is drained or cannot sell closes the port too, but other alarms say that.
+            // A node that is drained or cannot sell also closes the port. Other alarms report those
+            // states, so do not raise this one.
             if open.is_some() || self.node.is_in(Mode::Drained) || !self.node.may(Activity::Serve) {
                 was_fine_at = Instant::now();
             }

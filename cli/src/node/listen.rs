@@ -1,4 +1,4 @@
-//! The addresses that a node listens on, and the server behind the API's.
+//! Resolves and binds a node's listen addresses, and runs the server for its API.
 
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};

@@ -9,8 +9,8 @@ use firstcome_raft::{Member, MemberRole, Node};
 use tokio::time::{Instant, sleep};
 
 const PERIOD: Duration = Duration::from_millis(250);
-/// The longest wait for a node that repairs itself or joins. The container files allow 150 seconds for a
-/// stop, of which the rest needs 60.
+/// The longest time to delay this node's stop while another node repairs itself or joins. The container
+/// files allow 150 s for a stop, and the shutdown itself needs 60 s.
 const REPAIR_WAIT: Duration = Duration::from_secs(90);
 /// The longest wait for a voter that is absent without a known reason. It may be restarting, or stopped
 /// for good.

@@ -117,7 +117,7 @@ async fn end_failed(node: &Node, server: &mut Server, (code, reason): (i32, Stri
     }
     let exit = Exit::of_code(code);
     if exit == Exit::Removed {
-        // The removal was requested, so it is not logged as an error.
+        // The node stops because its removal from the cluster was requested, so do not log an error.
         tracing::info!(code, advice = exit.advice(), "stopped: {reason}");
         server.drain(LEAVE_LIMIT).await;
     } else {

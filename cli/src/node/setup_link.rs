@@ -23,7 +23,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// Where the link leads, and how it is printed.
 pub(super) struct Link {
-    /// The shop's address first, then the node's own; none without a console.
+    /// The base URLs for the link: the shop's address first, then the node's own. Empty if the node
+    /// serves no console.
     bases: Vec<String>,
     as_json: bool,
 }
@@ -39,8 +40,9 @@ impl Link {
             api.set_ip(Ipv4Addr::LOCALHOST.into());
         }
         let mut bases: Vec<_> = settings.setup_url().iter().map(ToString::to_string).collect();
-        // A browser would not trust the node's certificate at its own address, and cannot reach that of
-        // a container.
+        // Add the node's own address only if there is no other, or for plain HTTP outside a container. A
+        // browser would not trust the node's certificate at that address, and cannot reach a container's
+        // address.
         if bases.is_empty() || (scheme == "http" && !launch.form_or_join) {
             bases.push(format!("{scheme}://{api}"));
         }
@@ -56,12 +58,12 @@ impl Link {
     pub(super) async fn print_if_needed(self, node: Node, keyring: KeyLoader) -> Infallible {
         let token = || firstcome_api::setup_token(&node, &keyring.keys());
         if !self.bases.is_empty() && token().is_some() {
-            // This node may be behind.
+            // Catch up with the leader first: if this node lags behind, an admin may already exist.
             while node.linearize().await.is_err() || !matches!(keyring.follow(), Ok(true)) {
                 tokio::time::sleep(PAUSE).await;
             }
             if let Some(text) = token().and_then(|token| self.text(node.name(), &token)) {
-                // In one write, as other nodes may share the terminal.
+                // Print the text in a single write, because other nodes may share the terminal.
                 drop(io::stderr().write_all(text.as_bytes()));
             }
         }

@@ -19,11 +19,13 @@ const NATURAL_ALIGN: usize = 16;
 const PURGE_DELAY_MS: c_long = 10_000;
 const UNPURGED_BYTES_MAX: usize = 1 << 20;
 
-/// A purchase allocates no block of this size, and a chunk of a picture is larger.
+/// The size from which a block counts as large: above any allocation of a purchase, and below a chunk of
+/// a picture.
 const LARGE_BLOCK_BYTES: usize = 48 << 10;
 const UNCOLLECTED_BYTES_MAX: usize = 256 << 10;
 
-/// mimalloc, without its slower calls for aligned blocks where every block is aligned anyway.
+/// A wrapper around mimalloc that skips its slower aligned-allocation calls when an ordinary block is
+/// already aligned enough.
 #[derive(Debug)]
 pub struct Allocator;
 
@@ -116,8 +118,9 @@ pub fn purge() {
     unsafe { mi_collect(true) }
 }
 
-/// Records that this many bytes of pictures have passed through memory, and purges after each MiB.
-/// Their buffers are large and soon freed, so ten seconds of them would take more memory than all else.
+/// Counts `bytes` of picture data, and returns freed memory to the kernel after each MiB. Picture
+/// buffers are large and short-lived, so keeping them for the usual ten seconds would take more memory
+/// than everything else.
 pub fn purge_after(bytes: usize) {
     static UNPURGED: AtomicUsize = AtomicUsize::new(0);
     if UNPURGED.fetch_add(bytes, Ordering::Relaxed) + bytes >= UNPURGED_BYTES_MAX {

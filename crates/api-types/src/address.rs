@@ -193,7 +193,8 @@ patch! {
         /// `null` or an empty text removes it.
         #[schema(min_length = 1, max_length = 200)]
         pub line2: Option<String>,
-        /// `true` takes the default from the address that has it. The default itself cannot be `false`.
+        /// `true` makes this the default address instead of the current one. The current default cannot
+        /// be set to `false`.
         pub is_default: Option<bool> as bool,
     }
 }

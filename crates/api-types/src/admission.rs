@@ -105,7 +105,7 @@ pub enum Access {
     Code,
 }
 
-/// What counts as one person.
+/// A way to recognise buyers as the same person for purchase limits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Identity {

@@ -23,7 +23,7 @@ pub struct ApiKeyBody {
     pub name: String,
     /// The user whose permissions it uses: `usr_...`
     pub owner_id: String,
-    /// What it may do, as long as its owner may.
+    /// The key's permissions. Each works only while the key's owner has it too.
     #[schema(example = json!(["orders:create", "tokens:issue"]))]
     pub scopes: Vec<Cow<'static, str>>,
     /// Where it may be used; empty for anywhere.
@@ -88,7 +88,7 @@ pub struct ApiKeyRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 31_536_000)]
     pub ttl_seconds: Option<i64>,
-    /// The caller's password; required unless the token is one of `firstcome token`.
+    /// The caller's password. Required unless the caller's token was made by `firstcome token`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 128)]
     pub current_password: Option<Password>,

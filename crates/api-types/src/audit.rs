@@ -52,7 +52,7 @@ pub struct OrderRevealBody {
     pub address: Option<DeliveryAddress>,
 }
 
-/// The orders of a page.
+/// A request to reveal the customers of several orders, such as one page of a list.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrdersRevealRequest {
@@ -117,9 +117,10 @@ pub struct AuditEntryBody {
     pub revision: u64,
     #[schema(format = DateTime)]
     pub at: String,
-    /// `usr_...`; all zeros for a change of members that the nodes made by themselves.
+    /// The user who acted: `usr_...`. All zeros for a membership change that the nodes made
+    /// automatically.
     pub actor_id: String,
-    /// `key_...`, if a program did it for them with an API key.
+    /// The API key (`key_...`), if a program acted on the user's behalf.
     pub api_key_id: Option<String>,
     /// The name of the command.
     #[schema(example = "OrderShip")]
@@ -128,7 +129,7 @@ pub struct AuditEntryBody {
     pub target: String,
     /// The reason that staff gave, for actions that require one.
     pub reason: Option<String>,
-    /// The reason as the hash covers it, in hex.
+    /// The encrypted form of `reason`, in hex. This is the form that `hash` covers.
     pub reason_sealed: Option<String>,
     /// SHA-256 of the entry before, in hex.
     pub previous: String,

@@ -39,7 +39,7 @@ pub struct SignUpRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 8)]
     pub phone: Option<String>,
-    /// From the confirmation of the address.
+    /// The token that was returned when the e-mail address was confirmed.
     pub verification_token: String,
     /// A first saved address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -57,8 +57,8 @@ pub struct LoginRequest {
     pub email: String,
     #[schema(value_type = String, max_length = 128)]
     pub password: Password,
-    /// From the last login on this device. With it, wrong passwords that were tried elsewhere do not
-    /// delay this login.
+    /// The device token from the last login on this device. If it is sent, wrong passwords that were
+    /// tried elsewhere do not delay this login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
     /// For an account with a second factor: the six digits that its app shows, or a recovery code.
@@ -79,8 +79,8 @@ pub struct SignInCodeRequest {
     /// 3 to 254 bytes.
     #[schema(min_length = 3, max_length = 254)]
     pub email: String,
-    /// From the last sign-in on this device. With it, the device has its own allowance of codes and tries,
-    /// which strangers cannot use up.
+    /// The device token from the last sign-in on this device. It gives the device its own allowance of
+    /// codes and tries, which strangers cannot use up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
 }
@@ -97,8 +97,8 @@ pub struct CodeLoginRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub terms_version: Option<u64>,
-    /// From the last sign-in on this device. With it, the device has its own allowance of codes and tries,
-    /// which strangers cannot use up.
+    /// The device token from the last sign-in on this device. It gives the device its own allowance of
+    /// codes and tries, which strangers cannot use up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
 }
@@ -125,14 +125,14 @@ pub struct NodeProofRequest {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = NodeProof)]
 pub struct NodeProofBody {
-    /// One for each refresh key of the cluster.
+    /// One proof for each key that the cluster uses for refresh tokens.
     pub proofs: Vec<String>,
 }
 
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResetRequest {
-    /// From the mail.
+    /// The token from the password reset mail.
     pub reset_token: String,
     /// 8 to 128 characters.
     #[schema(value_type = String, min_length = 8, max_length = 128)]

@@ -98,7 +98,8 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         variants,
         ships_from,
         pickup_instructions,
-        // Listed, so that a new field does not compile until it is hashed or ignored.
+        // The ignored fields are listed by name, so that a new field is a compile error until it is
+        // hashed or ignored.
         object: _,
         id: _,
         product_id: _,

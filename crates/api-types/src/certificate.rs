@@ -33,14 +33,15 @@ pub struct AcmeBody {
     /// `null` until there is a certificate.
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
-    /// Whether an order is due or under way.
+    /// Whether a request for a new certificate is due or in progress.
     pub ordering: bool,
-    /// `null` while it is ordering, and in a restored copy.
+    /// When the next certificate will be requested. `null` while `ordering` is true, and in a restored
+    /// copy of the shop.
     #[schema(format = DateTime)]
     pub next_order_at: Option<String>,
-    /// Orders that have failed in a row.
+    /// How many requests for a certificate have failed in a row.
     pub failures: u32,
-    /// Why the last order failed, or what the next one waits for.
+    /// Why the last request for a certificate failed, or what the next one is waiting for.
     #[schema(example = "203.0.113.2 does not answer on port 80")]
     pub problem: Option<String>,
 }
@@ -52,7 +53,8 @@ pub struct MemberCertificates {
     #[schema(example = "n1")]
     pub name: String,
     pub reachable: bool,
-    /// Why it does not use what is in its files now, or cannot be talked to.
+    /// Why the member is not using the certificates that are now in its files, or why it cannot be
+    /// reached.
     pub errors: Vec<String>,
     pub certificates: Vec<Certificate>,
 }
@@ -60,13 +62,14 @@ pub struct MemberCertificates {
 /// One certificate.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct Certificate {
-    /// `node` and `ca` between nodes; `api` and `client_ca` for REST; `acme` for browsers.
+    /// What the certificate is used for: `node` and `ca` between nodes, `api` and `client_ca` for the
+    /// REST API, or `acme` for browsers.
     #[schema(example = "node")]
     pub usage: Cow<'static, str>,
     /// The first 8 bytes of its SHA-256, in hex.
     #[schema(example = "5d1c0e7a9b3f4a26")]
     pub fingerprint: String,
-    /// For `node`: the fingerprint of its `ca`.
+    /// If `usage` is `node`: the fingerprint of the CA certificate that issued this one.
     #[schema(example = "c47be0915a6d3f88")]
     pub issuer: Option<String>,
     #[schema(format = DateTime)]

@@ -61,8 +61,8 @@ pub struct CheckoutFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,
-    /// For `total_differs`: the other shop's total, unless it is in another currency. For `price_differs`: its
-    /// own price with tax.
+    /// For `total_differs`: the other shop's total, unless it is in another currency. For
+    /// `price_differs`: the other shop's price with tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<MoneyBody>,
     /// For `total_differs`: this shop's total. For `price_differs`: the sale's price.

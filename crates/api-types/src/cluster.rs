@@ -21,7 +21,7 @@ pub struct ClusterBody {
     pub name: String,
     /// The node that responds.
     pub node: String,
-    /// Its id.
+    /// The id of the responding node.
     pub node_id: u64,
     /// The leader's name, or `null`.
     pub leader: Option<String>,
@@ -32,7 +32,7 @@ pub struct ClusterBody {
     pub revision: u64,
     /// How many more voters may fail before the quorum is lost.
     pub can_lose: u64,
-    /// What an operator should see to, as the node that responds sees it.
+    /// Problems that an operator should look into, as seen by the responding node.
     pub warnings: Vec<String>,
     /// What is wrong with the cluster, and with the members that were asked.
     pub alarms: Vec<Alarm>,
@@ -47,13 +47,14 @@ pub struct ClusterBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = RejoiningNode)]
 pub struct RejoiningBody {
-    /// The member id that it had. Removing that member gives the node up.
+    /// The node's member id before the repair. Removing this member stops the node from rejoining.
     pub id: u64,
     #[schema(example = "n3")]
     pub name: String,
 }
 
-/// One member. What only the member knows is `null` if it did not respond or was not asked.
+/// A member of the cluster. Fields that only the member itself can report are `null` if it did not
+/// respond or was not asked.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Member)]
 pub struct MemberBody {
@@ -74,7 +75,7 @@ pub struct MemberBody {
     pub reachable: bool,
     /// How long ago the leader heard from it.
     pub last_contact_ms: Option<u64>,
-    /// Whether it fails `/readyz` on purpose.
+    /// Whether the member was taken out of service, so that it deliberately fails `/readyz`.
     pub drained: Option<bool>,
     /// The release that it runs.
     #[schema(example = "0.1.0")]
@@ -101,7 +102,7 @@ pub struct QuorumBody {
     pub available: usize,
     /// Voters that are needed to decide anything.
     pub majority: usize,
-    /// How many more may fail.
+    /// How many more voters may fail before the quorum is lost.
     pub can_lose: usize,
 }
 

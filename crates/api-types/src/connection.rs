@@ -21,10 +21,12 @@ pub struct ConnectionBody {
     /// `unset`, `set`, or `failing` while the service refuses the shop.
     #[schema(example = "set")]
     pub state: Cow<'static, str>,
-    /// `cluster`, or `file` if this node's `cluster.toml` has a section for it, which wins.
+    /// Where the settings come from: `cluster`, or `file` if this node's `cluster.toml` has a section
+    /// for the connection. The file takes precedence.
     #[schema(example = "cluster")]
     pub source: Option<Cow<'static, str>>,
-    /// The public key of a provider, the relay and the sender, or the address of the bucket.
+    /// Identifies the connection: a payment provider's public key, the mail relay and sender, or the
+    /// bucket's address.
     #[schema(example = "pk_live_51Hq")]
     pub summary: Option<String>,
     /// For Stripe: `card` or `automatic`.
@@ -36,7 +38,8 @@ pub struct ConnectionBody {
     pub problem: Option<String>,
     /// When the cluster's own settings for it were last changed; `null` if it has none.
     pub stored_at: Option<String>,
-    /// In the response to `new_account`: how many payments can no longer be refunded here.
+    /// In the response to a change with `new_account`: how many earlier payments this shop can no longer
+    /// refund.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrefundable_payments: Option<u64>,
     /// In the response to a change: what the operator should know, such as that Stripe's webhook did not
@@ -70,7 +73,8 @@ patch! {
         /// For `external`: `woocommerce` or `bridge`.
         #[schema(example = "woocommerce")]
         pub kind: String,
-        /// For a provider: accept keys that do not find the newest payment.
+        /// For a provider: switch to another account there. This accepts keys that cannot find the
+        /// shop's newest payment.
         pub new_account: bool,
         /// For `smtp`: the relay's host name. Changing it clears all other settings except `from`.
         #[schema(example = "smtp.example.com")]
@@ -92,7 +96,8 @@ patch! {
         /// For `smtp`: custom CA certificates for verifying the relay, in PEM.
         #[schema(example = "")]
         pub ca: String,
-        /// For `smtp`: a mail of the shop has passed SPF, DKIM and DMARC.
+        /// For `smtp`: confirms that you have checked that a mail from the shop passes SPF, DKIM and
+        /// DMARC.
         pub dns_checked: bool,
         /// For `smtp`: the maximum number of bulk mails (notices and messages) in 24 hours. 0 uses
         /// `mail.notices_per_day`.

@@ -30,17 +30,18 @@ const CODES: [&str; 254] = [
     "VC", "VE", "VG", "VI", "VN", "VU", "WF", "WS", "XK", "YE", "YT", "ZA", "ZM", "ZW",
 ];
 
-/// Where a parcel needs a postcode.
+/// The countries in which an address needs a postcode.
 const WITH_POSTCODE: &str = "\
     AS AT AU AX BE BL BR CA CH CN CZ DE DK EA EE ES FI FK FM FR GB GF GG GL GP GR GS GU HU IC IM \
     IN IO IT JE JP KR LI LT LU LV MF MH MP MQ MX MY NC NL NO NZ PF PL PM PN PR PT PW RE RO RU SE \
     SG SH SJ SK SM TC TR TW UA US VI WF YT ZA";
-/// Where it needs a state, province or the like. Not Korea, where the first line usually starts with
-/// province and city, nor Spain and Italy, where the postcode names the province.
+/// The countries in which an address needs a state, province or the like. Korea is left out because the
+/// first line usually starts with province and city, and Spain and Italy because the postcode identifies
+/// the province.
 const WITH_REGION: &str = "\
     AE AS AU BR CA CN CO CR FM HK HN ID IN IQ JM JP KN KY MH MP MX NR PF PG PW RU SO SV TW UM US \
     VE VI";
-/// Where it needs no city.
+/// The countries in which an address needs no city.
 const WITHOUT_CITY: &str = "AE AG CO GI HK ID JP KR KY MO NR SG SM VG";
 
 /// Layouts of an address, each with the countries that use it: `N` is the recipient, `1` and `2` are the

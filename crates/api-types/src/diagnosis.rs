@@ -135,15 +135,15 @@ pub struct MailTestBody {
     pub transport: String,
     /// Whether the transport took the mail. A relay may still fail to deliver it.
     pub accepted: bool,
-    /// Why not: a code of `/manual/reference/mail-rules#failures`.
+    /// Why the mail was not accepted, as a code listed in `/manual/reference/mail-rules#failures`.
     #[schema(example = "smtp_login")]
     pub code: Option<Cow<'static, str>>,
-    /// The relay's own words, or the error of the connection to it.
+    /// The mail relay's reply, or the error from connecting to it.
     #[schema(example = "535 5.7.8 Authentication failed")]
     pub reply: Option<String>,
 }
 
-/// One node, for a bug report.
+/// Diagnostic information about one node, for a bug report.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Dump)]
 pub struct DumpBody {

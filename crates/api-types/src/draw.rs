@@ -1,4 +1,5 @@
-//! Draws, their leaves, and the lines of a sale. Bytes are in hex.
+//! The draws and waitlists of a sale, and the Merkle leaves of a draw's entries. Binary values are in
+//! hex.
 
 use std::borrow::Cow;
 
@@ -12,24 +13,25 @@ use crate::admission::OpeningBody;
 use crate::stock::StockBody;
 use crate::{rfc3339, words};
 
-/// The draw of one line: with its leaves, all that is needed to recompute the order. Bytes are in
-/// hex, and `null` until they are known.
+/// The draw of one waitlist. Together with the entries' leaf hashes, this is enough to recompute the
+/// drawn order. Binary values are in hex, and `null` until they are known.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Draw)]
 pub struct DrawBody {
     /// Always `draw`.
     #[schema(example = "draw")]
     pub object: Cow<'static, str>,
-    /// `sal_...`: the sale of the line, which is part of the seed.
+    /// The sale that the waitlist belongs to: `sal_...`. This id is part of the shuffle's seed.
     pub sale_id: String,
     pub state: words::DrawState,
-    /// When the list is frozen.
+    /// When the sale opens, which freezes the list of entries.
     pub opens_at: String,
-    /// The openings that staff put off after somebody had entered, oldest first.
+    /// The previous opening times, oldest first, if staff postponed the opening after somebody had
+    /// entered.
     #[serde(default)]
     #[schema(required = true, example = json!([]))]
     pub earlier_openings: Vec<String>,
-    /// The sale was closed first, so it is never drawn.
+    /// Whether the sale was closed before the draw, which therefore never takes place.
     #[serde(default)]
     #[schema(required = true)]
     pub closed_before_draw: bool,
@@ -38,7 +40,7 @@ pub struct DrawBody {
     /// The RFC 9162 Merkle tree hash of the leaves.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub root: Option<String>,
-    /// With local randomness: its SHA-256.
+    /// With local randomness: the SHA-256 of the cluster's secret that decides the order.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub commitment: Option<String>,
     /// The drand chain; `null` with local randomness.
@@ -54,7 +56,8 @@ pub struct DrawBody {
     /// The Ed25519 key of the cluster, which signs roots and entries.
     #[schema(example = "9f86d081884c7d65")]
     pub public_key: String,
-    /// Of the frozen list: over `sale_id`, `entries`, `root`, `round` and `commitment`.
+    /// The cluster's signature of the frozen list of entries. It covers `sale_id`, `entries`, `root`,
+    /// `round` and `commitment`.
     #[schema(example = "9f86d081884c7d65")]
     pub signature: Option<String>,
 }
@@ -137,7 +140,7 @@ impl LeafBody {
     }
 }
 
-/// What an entry has in a draw: its owner's receipt. Bytes are in hex.
+/// The receipt that a buyer gets for their entry in a draw. Binary values are in hex.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = EntryDraw)]
 pub struct EntryDrawBody {
@@ -146,7 +149,7 @@ pub struct EntryDrawBody {
     /// The SHA-256 of the entry's id and `salt`.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub leaf: String,
-    /// Only the owner sees it.
+    /// The salt of the leaf hash. Only the entry's owner sees it.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub salt: String,
     /// The cluster's signature over the sale's id, `index` and `leaf`.
@@ -175,21 +178,22 @@ impl EntryDrawBody {
     }
 }
 
-/// How the lines of a whole sale move. It is the same for every buyer.
+/// The progress of a sale's waitlists, over all its variants. It is the same for every buyer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Line)]
 pub struct WaitlistsBody {
     /// Always `line`.
     #[schema(example = "line")]
     pub object: Cow<'static, str>,
-    /// `sal_...`: the whole sale.
+    /// The sale: `sal_...`. If it has variants, this is the parent sale.
     pub sale_id: String,
     pub state: words::SaleState,
-    /// The most entries that become orders in one second, over all lines; `null`: any number.
+    /// The maximum number of entries that become orders per second, over all of the sale's waitlists;
+    /// `null` for no limit.
     pub admit_per_second: Option<u32>,
     /// One line for each variant, or a single line if the sale has no variants.
     pub lines: Vec<WaitlistBody>,
-    /// The whole sale, as its brief event stream shows it.
+    /// A summary of the whole sale, in the same form as in its brief event stream.
     #[serde(default)]
     #[schema(required = true)]
     pub brief: crate::brief::SaleBrief,
@@ -206,16 +210,16 @@ impl WaitlistsBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LineState)]
 pub struct WaitlistBody {
-    /// `sal_...`: the sale that this line's entries name.
+    /// The sale or variant's sale that this waitlist is for: `sal_...`.
     pub sale_id: String,
     /// `null` without a draw.
     pub draw: Option<words::DrawState>,
-    /// The leaves of its draw; 0 without one.
+    /// The number of entries in this waitlist's draw; 0 without a draw.
     pub entries: u32,
     /// The first place of the draw that has not had its turn; 0 without a draw.
     pub cursor: u32,
     /// The number of waiting entries, including those that joined after the draw.
     pub waiting: u32,
-    /// As far as the sale discloses it.
+    /// The stock, in as much detail as the sale's `disclosure` allows.
     pub stock: StockBody,
 }

@@ -75,6 +75,6 @@ pub struct ResendBody {
     /// Always `mail_resend`.
     #[schema(example = "mail_resend")]
     pub object: Cow<'static, str>,
-    /// Of the mail: `eff_...`
+    /// The id of the mail: `eff_...`.
     pub id: String,
 }

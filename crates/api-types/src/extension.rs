@@ -36,6 +36,6 @@ pub struct ExtensionBody {
     /// Counted up to 1000, and absent if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub later_orders: Option<usize>,
-    /// The log entry that gave it.
+    /// The log entry that granted the extension.
     pub revision: u64,
 }

@@ -10,12 +10,13 @@ use crate::words;
 #[schema(as = Health)]
 pub struct HealthBody {
     pub status: words::HealthStatus,
-    /// What an operator should see to, although the node is ready; left out if there is nothing.
+    /// Problems that an operator should look into, although the node is ready. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
-/// A node's proof that it serves this history of the shop.
+/// A node's proof that it serves the same shop, with no restore or recovery separating it from the node
+/// that asks.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ServingProof)]
 pub struct ServingProofBody {

@@ -43,7 +43,8 @@ pub struct ListedImageBody {
     pub image: ImageBody,
     /// Whether a product shows it, or it is the shop's logo. Then it cannot be removed.
     pub in_use: bool,
-    /// Whether it has the coordinates of where it was taken. Upload it again to get one without.
+    /// Whether the picture's metadata has the coordinates of where it was taken. Upload it again to get
+    /// a copy without them.
     #[serde(default)]
     #[schema(required = true)]
     pub has_location: bool,

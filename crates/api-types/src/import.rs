@@ -24,7 +24,7 @@ pub struct ImportBody {
     pub dry_run: bool,
     /// Lines that were imported; in a dry run, those that would be.
     pub imported: usize,
-    /// Of those, the shipments that replace a tracking number or a carrier.
+    /// How many of the `imported` lines replace an order's tracking number or carrier.
     #[serde(default)]
     #[schema(required = true)]
     pub corrected: usize,
@@ -34,13 +34,13 @@ pub struct ImportBody {
     #[serde(default)]
     #[schema(required = true)]
     pub skipped: usize,
-    /// Lines that were right when the file was checked, and no longer when their turn came.
+    /// Lines that were valid when the file was checked, but no longer when they were applied.
     pub refused: Vec<RefusedLine>,
     /// The lines that `imported` counts, and what each does.
     #[serde(default)]
     #[schema(required = true)]
     pub lines: Vec<ImportedLine>,
-    /// What was skipped, or not taken as it is written.
+    /// Notes on the lines and values that were skipped, or not imported exactly as written.
     #[serde(default)]
     #[schema(required = true)]
     pub notes: Vec<ImportNote>,
@@ -53,7 +53,8 @@ pub struct ImportBody {
     pub file: ImportedFile,
 }
 
-/// How a file was understood. A `validation_failed` for a file has it too, as `file`.
+/// How an imported file was interpreted. A `validation_failed` error for a file includes this too, in
+/// its field `file`.
 #[derive(Clone, Default, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ImportedFile {
     /// The sheet that was read; `null` for CSV.
@@ -61,16 +62,16 @@ pub struct ImportedFile {
     pub sheet: Option<String>,
     /// The sheets that were not read.
     pub ignored_sheets: Vec<String>,
-    /// From left to right.
+    /// The file's columns, from left to right.
     pub columns: Vec<ImportedColumn>,
-    /// What the parameter `column` can map a title to.
+    /// The fields to which the request parameter `column` can map a column's title.
     pub fields: Vec<Cow<'static, str>>,
 }
 
 /// A column of a file.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ImportedColumn {
-    /// Its first 60 characters. A repeated title is numbered: `Price #2`.
+    /// The column's title, cut to 60 characters. A repeated title is numbered: `Price #2`.
     #[schema(example = "Preis")]
     pub title: String,
     /// What it was read as; `null` if it was not read.

@@ -68,14 +68,15 @@ pub struct MasterVersionBody {
     /// When the version entered its current `state`.
     #[schema(format = DateTime)]
     pub since: String,
-    /// The first 8 hex digits of its check value: the same on nodes with the same key.
+    /// The first 8 hex digits of this version's fingerprint. Nodes with the same key show the same
+    /// value.
     pub check: String,
     /// IDs of the members whose key file has it.
     pub node_ids: Vec<u64>,
     /// How many keys of the cluster it wraps.
     pub wrapped_keys: usize,
-    /// How many users have a key that it wraps. They move to the active version by themselves. `null`
-    /// in responses to changes.
+    /// How many users have a data key that is encrypted with this version. Those keys are moved to the
+    /// active version automatically. `null` in responses to changes.
     pub users: Option<u64>,
 }
 
@@ -109,7 +110,8 @@ pub struct KeyCopyProof {
 }
 
 impl KeyCopyProof {
-    /// Takes the place of a cluster's id when the check values are computed.
+    /// The label used instead of a cluster's id to compute the check values (fingerprints) of a key
+    /// copy.
     pub const LABEL: &'static str = "key copy";
 }
 

@@ -16,21 +16,21 @@ pub struct LedgerRowBody {
     /// Always `ledger_row`.
     #[schema(example = "ledger_row")]
     pub object: Cow<'static, str>,
-    /// The pool whose accounts changed: `prd_...` or `sal_...`.
+    /// The product or sale whose stock changed: `prd_...` or `sal_...`.
     pub pool: String,
     /// The log entry that decided it.
     pub revision: u64,
     /// Position within that log entry, from 0.
     pub offset: u32,
-    /// The account that shrinks.
+    /// The stock account, such as available or held, that the units left.
     pub from: words::StockAccount,
-    /// The account that grows.
+    /// The stock account, such as held or sold, that the units entered.
     pub to: words::StockAccount,
     pub quantity: u64,
     /// Why the units moved.
     pub reason: words::StockReason,
     pub order_id: Option<String>,
-    /// The other pool, if the units moved between two.
+    /// The other product or sale, if the units moved between two of them.
     pub peer: Option<String>,
     /// `usr_...`, or `node` for timers.
     pub actor: String,
@@ -59,7 +59,8 @@ impl LedgerRowBody {
     }
 }
 
-/// The accounts of a pool before the oldest row of its ledger; all 0 unless rows were archived.
+/// The stock balances of a product or sale before the oldest row of its ledger. They are all 0 unless
+/// rows were archived.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OpeningBalance)]
 pub struct OpeningBody {

@@ -1,7 +1,7 @@
-//! Reads the types that requests and responses share, ignoring unknown fields.
+//! Deserializers that ignore unknown fields, for the types that requests and responses share.
 //!
-//! A request with an unknown field is refused, so these types deny them. A response of a later
-//! release may have more fields, so a response type names one of these in `deserialize_with`.
+//! Those types deny unknown fields, because a request that has one is refused. But a later release may
+//! add fields to a response, so response types name these functions in `deserialize_with`.
 
 use serde::{Deserialize, Deserializer};
 

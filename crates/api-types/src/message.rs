@@ -1,4 +1,4 @@
-//! Messages of staff to the people of a sale or a product.
+//! Messages from staff to the buyers and the waitlist of a sale or a product.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use crate::{rfc3339, words};
 
-/// A mail to many people, and how far it is.
+/// A bulk mail and its sending progress.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Message)]
 pub struct MessageBody {
@@ -121,7 +121,8 @@ pub struct MessageTest {
     pub text: String,
 }
 
-/// How many people a sale or a product has now. Those without an account get no mail.
+/// The current number of possible recipients of a message about a sale or a product. People without an
+/// account get no mail.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = Audience)]
 pub struct AudienceBody {

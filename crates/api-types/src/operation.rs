@@ -21,7 +21,8 @@ pub const JSON: &str = "application/json";
 /// How the paths of the versioned API begin.
 pub const PREFIX: &str = "/v1/";
 
-/// The header with which staff have a write refused if it would be an intervention in a draw.
+/// The request header with which staff ask the node to refuse a write that would count as an
+/// intervention in a draw.
 pub const INTERVENTIONS: &str = "X-Draw-Interventions";
 
 /// An HTTP method.
@@ -58,7 +59,8 @@ pub struct Operation {
     /// The media type and the schema of its request.
     pub body: Option<(&'static str, SchemaOf)>,
     pub success: Success,
-    /// Each feature with the fields that need it. Without fields, the whole operation does.
+    /// The features that this operation requires, each with the request fields that need it. An empty
+    /// list of fields means that the whole operation needs the feature.
     pub features: &'static [(Feature, &'static [&'static str])],
 }
 
@@ -137,7 +139,8 @@ pub struct Call {
     pub key: Option<String>,
     /// For `If-Match`.
     pub version: Option<String>,
-    /// For [`INTERVENTIONS`].
+    /// Whether to send the [`INTERVENTIONS`] header, so that a write that would intervene in a draw is
+    /// refused.
     pub refuses_interventions: bool,
 }
 

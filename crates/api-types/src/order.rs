@@ -42,7 +42,7 @@ pub struct OrderBody {
     pub status: words::OrderStatus,
     /// `usr_...`
     pub customer_id: String,
-    /// What the shop calls its own customer, for staff with `pii:reveal`.
+    /// The customer's id in the shop's own login system. Shown to staff with `pii:reveal`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
     /// The issuer that assigned `external_subject`.
@@ -53,7 +53,7 @@ pub struct OrderBody {
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub subtotal: MoneyBody,
-    /// The shipping fee; 0 while the address is to follow.
+    /// The shipping fee; 0 while the buyer has yet to give an address.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub shipping: MoneyBody,
@@ -79,18 +79,21 @@ pub struct OrderBody {
     /// When the unpaid order stops holding its units, in log time.
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
-    /// Present during a short hold: what `pay_by` becomes once the buyer commits.
+    /// Present while the reservation has a short initial deadline (a short hold): the value that
+    /// `pay_by` takes once the buyer commits to the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub full_pay_by: Option<String>,
     pub placed_at: String,
-    /// When it began to bind its buyer. Absent for a mere reservation.
+    /// When the order became binding for its buyer. Absent while it is only a reservation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bound_at: Option<String>,
-    /// When its shipment was reported. Absent if a timer assumed it, or that is not known.
+    /// When the order was reported as shipped. Absent if a timer set that status, or if the time is
+    /// unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipped_at: Option<String>,
-    /// When it arrived, as reported. Absent if a timer assumed it, or that is not known.
+    /// When the order arrived, as reported. Absent if a timer marked it as delivered, or if the time is
+    /// unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delivered_at: Option<String>,
     /// When its address was last replaced.
@@ -128,12 +131,13 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "The seal was broken.")]
     pub return_rejection: Option<String>,
-    /// Whether somebody reported its delivery, or it has no parcel. A refund after shipping scraps its
-    /// units by default if not, or if the order is `confirmed`.
+    /// Whether somebody reported the order's delivery, or the order has no parcel. If this is `false` or
+    /// the order is `confirmed`, a refund after shipping scraps the units by default.
     #[serde(default)]
     #[schema(required = true)]
     pub arrived: bool,
-    /// The country whose tax it has; absent if that is unknown, as before feature level 4.
+    /// The country whose tax applies to the order. Absent if that is unknown, as for orders from before
+    /// feature level 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "DE")]
     pub tax_country: Option<String>,
@@ -163,7 +167,8 @@ pub struct OrderBody {
     /// the bank details, or it is binding and the shop takes transfers.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_possible: bool,
-    /// Present if its parcel changed, or was canceled, while a label may have been under way.
+    /// Present if the order's parcel changed or was canceled when a shipping label may already have been
+    /// made.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub changed_after_label: bool,
     /// Present if the shop offered the withdrawal function when it was placed.
@@ -181,8 +186,8 @@ pub struct OrderBody {
     /// Its lines as they were paid for, if an exchange has changed them since.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid_lines: Vec<LineBody>,
-    /// The seller when it was paid, if the shop's profile names another one now. Shown only to its
-    /// customer, for a single order.
+    /// The seller's details at the time of payment, if the shop's profile now names another seller.
+    /// Shown only to the order's customer, when a single order is read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Box<SellerBody>>,
     /// The expired order whose place it takes.
@@ -280,7 +285,8 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true)]
     pub no_shipping: bool,
-    /// Of a pick-up: where and when to get it, as its buyer saw that. Present when an order is read or listed.
+    /// For a pick-up item: where and when to collect it, as shown to the buyer. Present when an order is
+    /// read or listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
@@ -299,7 +305,7 @@ pub struct LineBody {
     /// What `ships_from` was when it was ordered.
     #[schema(format = Date, example = "2027-02-01")]
     pub ordered_ships_from: Option<String>,
-    /// From then on, the buyer cannot cancel the paid order.
+    /// The time from which the buyer can no longer cancel the paid order.
     #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
     pub cancel_until: Option<String>,
     /// Whether it was canceled or refunded because its sale was called off.
@@ -459,7 +465,8 @@ impl OrderBody {
         self.number.as_ref().unwrap_or(&self.id)
     }
 
-    /// Returns whether staff have to decide about a withdrawal or a request to cancel before it is packed.
+    /// Returns whether a withdrawal or a cancellation request awaits a decision by staff, who should
+    /// make it before packing the order.
     pub fn waits_for_decision(&self) -> bool {
         use words::OrderConcern::{CancellationRequested, Withdrawal};
         self.attention.iter().any(|it| matches!(it, Withdrawal | CancellationRequested))
@@ -489,8 +496,8 @@ pub struct NewOrderFor {
     /// `usr_...`
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<String>,
-    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
-    /// none is.
+    /// The issuer of `external_subject`: one of `auth.issuers`. Optional if exactly one is configured.
+    /// If none is, the issuer is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// The shop's own id of the customer.
@@ -506,7 +513,7 @@ pub struct NewOrderFor {
     /// Required unless every product has `no_shipping`, or with `address_later`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
-    /// Holds the units without an address. It must follow before the payment.
+    /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
     /// The total the buyer saw, with shipping. If it differs, the order is refused with `price_changed`.
@@ -662,7 +669,7 @@ pub struct NewWithdrawal {
     pub lines: Option<Vec<NewLine>>,
 }
 
-/// Orders whose `label_outdated` or `called_off` staff have seen.
+/// Confirms that staff have seen the `label_outdated` or `called_off` flag of these orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Acknowledgement {
@@ -705,8 +712,9 @@ pub struct NewExchange {
     pub to: String,
     #[schema(minimum = 1, maximum = 100)]
     pub quantity: u32,
-    /// Lets units that the order's own sale lacks come from another sale of the product. That sale must be
-    /// open, have no draw and nobody waiting, and ship no later. The order keeps its sale and its price.
+    /// If the order's own sale lacks the units, take them from another sale of the product. That sale
+    /// must be open, have no draw and nobody waiting, and ship no later. The order keeps its sale and
+    /// its price.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
@@ -716,8 +724,9 @@ pub struct NewExchange {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "from_other_sale": false }))]
 pub struct Reinstatement {
-    /// Lets units that the order's own sale lacks come from another sale of the product. That sale must be
-    /// open, have no draw and nobody waiting, and ship no later. The order keeps its sale and its price.
+    /// If the order's own sale lacks the units, take them from another sale of the product. That sale
+    /// must be open, have no draw and nobody waiting, and ship no later. The order keeps its sale and
+    /// its price.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
@@ -735,7 +744,7 @@ pub struct NewOrder {
     /// Required unless every product has `no_shipping`, or with `address_later`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
-    /// Holds the units without an address. It must follow before the payment.
+    /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
     /// Only reserves: the order binds its buyer once they pay or commit to it.

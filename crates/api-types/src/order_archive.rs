@@ -30,7 +30,7 @@ pub struct FileBody {
     /// Number of ledger rows in it.
     pub ledger_rows: u64,
     pub archived_at: String,
-    /// The log entry that removed its rows.
+    /// The log entry that removed this file's rows from the shop's live data.
     pub revision: u64,
 }
 
@@ -72,7 +72,7 @@ pub struct ArchivedOrderBody {
     /// Number of the file that has it.
     pub file: u64,
     pub order: OrderBody,
-    /// With the provider's names for the money; `null` without `payments:read`.
+    /// The order's payment, including the provider's references; `null` without `payments:read`.
     pub payment: Option<PaymentDetailsBody>,
 }
 
@@ -87,7 +87,7 @@ pub struct CopiesBody {
     pub file: u64,
     /// The members whose copy matches the checksum.
     pub intact: Vec<String>,
-    /// It is absent or damaged there. These members now fetch it from the others.
+    /// The members whose copy is absent or damaged. They now fetch the file from the others.
     pub missing: Vec<String>,
     /// The members that did not respond.
     pub unreachable: Vec<String>,

@@ -38,7 +38,8 @@ pub struct NewOrderBatch {
     pub dry_run: bool,
 }
 
-/// An order as staff have confirmed it. If it has changed since, it is left out.
+/// An order in a batch, with the version that staff saw when they confirmed the action. If the order has
+/// changed since, it is skipped.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SeenOrder {
@@ -82,7 +83,8 @@ pub struct BatchResult {
     /// Why it was left out: see `/manual/reference/order-rules#batches`. It is `null` if the action was done.
     #[schema(example = "changed")]
     pub left_out: Option<String>,
-    /// In a dry run: what the action would add to the public outcome of a draw.
+    /// In a dry run: the kinds of staff intervention that the action would add to the public outcome of
+    /// a draw.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["removed_by_shop"]))]
     pub interventions: Vec<String>,

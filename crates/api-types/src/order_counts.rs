@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// The number of orders in each list of a day's work.
+/// The number of orders in each of the staff's to-do lists.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderCounts)]
 pub struct OrderCountsBody {
@@ -28,7 +28,7 @@ pub struct OrderCountsBody {
     pub returns: OrderCount,
 }
 
-/// A number of orders, among the newest 2000 in their status.
+/// A count of orders. Only the newest 2000 orders in the relevant status are examined.
 #[derive(Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
 pub struct OrderCount {
     /// How many were counted.

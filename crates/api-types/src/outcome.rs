@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use crate::money::MoneyBody;
 use crate::{rfc3339, words};
 
-/// The shop's signed statement of what it did with the order of a draw. It names nobody.
+/// The shop's signed report of how it served the entrants of a draw. It identifies no buyer.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawOutcome)]
 pub struct OutcomeBody {
@@ -23,12 +23,13 @@ pub struct OutcomeBody {
     /// `sal_...`: the sale of the line.
     pub sale_id: String,
     pub state: words::OutcomeState,
-    /// The log entry that last changed it.
+    /// The sale whose waitlist was drawn: `sal_...`.
     pub revision: u64,
     pub terms: DrawTermsBody,
     /// Each change of the terms while entrants waited, up to 1,000.
     pub changes: Vec<DrawChangeBody>,
-    /// The product's earlier draws whose `past_entrants` is above 0, up to 1,000.
+    /// The product's earlier draws in which units bypassed the entrants (`past_entrants` is above 0), up
+    /// to 1,000.
     #[schema(example = json!([]))]
     pub earlier_draws: Vec<String>,
     /// Interventions by staff that the other fields do not already count, oldest first. For a draw
@@ -39,15 +40,16 @@ pub struct OutcomeBody {
     /// The places that have had their turn.
     pub reached: u32,
     pub fates: FatesBody,
-    /// How many of `fates.removed_by_shop` had an unpaid order that was closed in the seller's other shop,
-    /// where the buyer can do that too. Absent if there are none.
+    /// How many of the places in `fates.removed_by_shop` had an unpaid order that was closed in the
+    /// seller's other shop. The buyer can close an order there too. Absent if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, minimum = 1)]
     pub closed_elsewhere: Option<u32>,
-    /// The RFC 9162 Merkle tree hash of those places, in hex.
+    /// The RFC 9162 Merkle tree hash of the places that have had their turn, in hex.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub places_root: String,
-    /// Over the draw's root and all other fields, with the draw's key, in hex.
+    /// The signature over the draw's Merkle root and all other fields of this outcome, in hex. It is
+    /// made with the draw's key.
     #[schema(example = "9f86d081884c7d65")]
     pub signature: String,
 }
@@ -144,7 +146,8 @@ pub fn canonical(mut outcome: Value) -> String {
     outcome.to_string()
 }
 
-/// What the entrants of a draw wait for: at the freeze, or after a change.
+/// The terms of the sale that a draw's entrants are waiting for, either when the list of entries was
+/// frozen or after a change.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawTerms)]
 pub struct DrawTermsBody {
@@ -190,27 +193,29 @@ impl DrawChangeBody {
     }
 }
 
-/// `at_freeze + added - withdrawn = to_the_draw + to_others + free`
+/// Where the units of a draw came from and where they went:
+/// `at_freeze + added - withdrawn = to_the_draw + to_others + free`.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawUnits)]
 pub struct UnitsBody {
     /// Units that were available when the list of entries was frozen.
     pub at_freeze: u64,
-    /// Put in by staff since.
+    /// Units that staff have added since the list of entries was frozen.
     pub added: u64,
-    /// Taken out or written off by staff while they were free.
+    /// Available units that staff took out of the sale or wrote off.
     pub withdrawn: u64,
-    /// Held or bought by places of the draw. Scrapped units stay here.
+    /// Units held or bought by the draw's entrants. They still count here if they were scrapped later.
     pub to_the_draw: u64,
     /// Units held or bought through later entries and direct orders.
     pub to_others: u64,
     /// The remaining units, including those that were unsold when the sale closed.
     pub free: u64,
-    /// Withdrawn, given to others or free at the closing, while an entry of the draw would have fitted.
+    /// Units that bypassed the entrants: they were withdrawn, given to others or left unsold at closing,
+    /// although they would have been enough for an entry of the draw.
     pub past_entrants: u64,
 }
 
-/// How many of the places that had their turn have each fate.
+/// The places of a draw that have had their turn, counted by what became of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawFates)]
 pub struct FatesBody {

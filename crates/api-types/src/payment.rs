@@ -34,7 +34,8 @@ pub struct PaymentBody {
     pub provider: Option<words::PaymentProvider>,
     /// How often the provider was asked to take the money.
     pub attempts: u32,
-    /// Whether nobody knows yet if the provider took the money. Do not pay again: it is looked up.
+    /// Whether it is still unknown if the provider took the money. Do not pay again: the shop asks the
+    /// provider for the result.
     pub outcome_unknown: bool,
     /// Why the last attempt was declined.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,8 +66,8 @@ pub struct PaymentBody {
     /// The money that the shop still has to pay back. Absent while there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owed_back: Option<MoneyBody>,
-    /// The part of `owed_back` that is a surplus from `settlements`. One refund of exactly this amount
-    /// stands for it, and adds nothing.
+    /// The part of `owed_back` that is an overpayment recorded through `settlements`. One refund of
+    /// exactly this amount counts as returning it, and does not add to what is owed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surplus: Option<MoneyBody>,
     /// The bank transfers that staff have recorded, oldest first.
@@ -104,34 +105,40 @@ pub struct ExternalBody {
     /// The host of that shop.
     #[schema(example = "shop.example")]
     pub shop: Option<String>,
-    /// Whether the order here ends once its link is closed, unless it turns out to be paid.
+    /// Whether the order in this shop will end once its payment link in the other shop is closed, unless
+    /// it turns out to be paid.
     pub closing: bool,
-    /// Whether it was paid too late, and waits for staff.
+    /// Whether the order was paid too late in the other shop, and staff have to review it.
     pub paid_late: bool,
-    /// Whether it is on hold there until the buyer's money arrives: `hold` is `transfer` or `other`.
+    /// Whether the order is on hold in the other shop until the buyer's money arrives, that is, `hold`
+    /// is `transfer` or `other`.
     #[serde(default)]
     #[schema(required = true)]
     pub awaiting_transfer: bool,
-    /// Present while it is on hold there: for a bank transfer, for an authorised payment that is not
-    /// captured yet, or for another payment such as a cheque. `state` is `open` meanwhile, and there is no link.
+    /// Present while the order is on hold in the other shop: for a bank transfer, an authorised payment
+    /// that is not captured yet, or another payment such as a cheque. Meanwhile `state` is `open`, and
+    /// there is no payment link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<words::LinkHold>,
     /// Present if the buyer may have been charged for a payment that bought nothing, because the order
     /// ended or its link was closed meanwhile.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_charged: bool,
-    /// Present if the last link could not be offered, as when the other shop arrives at another total.
+    /// Present if the latest payment link could not be offered to the buyer, for example because the
+    /// other shop computed a different total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub link_failed: bool,
-    /// Whether it was paid for another total, and waits for staff.
+    /// Whether the buyer paid a different total in the other shop, and staff have to review it.
     #[serde(default)]
     #[schema(required = true)]
     pub total_differs: bool,
-    /// Whether the order here ends, or has ended, because it was closed there, by staff or by its buyer.
+    /// Whether the order in this shop is ending or has ended because staff or the buyer closed it in the
+    /// other shop.
     #[serde(default)]
     #[schema(required = true)]
     pub closed_elsewhere: bool,
-    /// Its page in that shop, once it is paid or on hold; only on the payment itself, for its buyer.
+    /// The order's page in the other shop, once it is paid or on hold there. Shown only when the buyer
+    /// reads the payment itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "https://shop.example/checkout/order-received/1042/?key=wc_order_x")]
     pub url: Option<String>,
@@ -189,7 +196,8 @@ pub struct RefundBody {
     /// The provider's reason for a failure.
     #[schema(example = "expired_or_canceled_card")]
     pub failure_code: Option<String>,
-    /// Present while the provider holds it until the shop's balance covers it.
+    /// Why the refund is pending. Present while the provider holds it back until the shop's balance
+    /// covers it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "insufficient_funds")]
     pub pending_reason: Option<String>,
@@ -228,7 +236,8 @@ pub struct CaptureBody {
     pub amount: MoneyBody,
     /// `none`: kept; `pending`: being given back; `done`: given back.
     pub refund: words::RefundStatus,
-    /// Present if staff recorded it, so that they also have to send any refund themselves.
+    /// Present if staff recorded this money by hand, in which case they must also send any refund
+    /// themselves.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub outside: bool,
 }
@@ -255,7 +264,7 @@ pub struct PaymentDetailsBody {
     pub pay_by: Option<String>,
     /// What the provider calls each capture, in the order of `captures`.
     pub provider_refs: Vec<String>,
-    /// What the provider is being asked.
+    /// The call to the provider that is pending for this payment, if any.
     pub next_call: Option<words::ProviderCall>,
     /// Money that must be refunded and is not yet confirmed as refunded.
     #[serde(default, deserialize_with = "crate::lenient::money")]

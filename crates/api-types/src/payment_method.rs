@@ -47,7 +47,7 @@ pub struct MethodBody {
     pub provider: words::PaymentProvider,
     /// Whether an order can be paid with it now.
     pub available: bool,
-    /// It is set up, but has just refused the shop's account. Left out if `false`.
+    /// Whether the provider is set up but has recently refused the shop's account. Absent if `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
     /// For Stripe, if it offers more than cards: `automatic`.

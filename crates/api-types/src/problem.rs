@@ -30,7 +30,7 @@ pub struct ProblemBody {
     pub product_id: Option<String>,
     /// The revision at which the request was decided.
     pub ticket: Option<u64>,
-    /// Whether a node refused from its own rows, without a log entry.
+    /// Whether the node refused the request based on its local data, without writing a log entry.
     #[serde(default)]
     pub early: bool,
     /// Where to join the waitlist, if there is one.
@@ -38,8 +38,8 @@ pub struct ProblemBody {
     /// For `price_changed`: what the order would cost now.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub total: Option<MoneyBody>,
-    /// Of `orders_open`: `open_orders`, `money_owed`, or both. Of `draw_intervention`: the fields of the
-    /// outcome that would grow.
+    /// For the error `orders_open`: `open_orders`, `money_owed`, or both. For `draw_intervention`: the
+    /// counts in the draw's public outcome that the request would increase.
     #[serde(default)]
     pub causes: Vec<String>,
     /// For a refused import: how the file was interpreted.
@@ -66,10 +66,11 @@ pub struct FieldErrorBody {
     pub min: Option<i64>,
     /// The greatest value, or the most characters or items.
     pub max: Option<i64>,
-    /// Of an `invalid` text: `hidden_characters` if it has control characters, or none that can be seen.
+    /// For a text with the code `invalid`: `hidden_characters` if it has control characters or no
+    /// visible characters.
     pub cause: Option<String>,
     /// The first character that the text may not have.
     pub code_point: Option<u32>,
-    /// Its line, from 1, if the text may have several.
+    /// The line of the forbidden character, counted from 1, if the text may have several lines.
     pub line: Option<u32>,
 }

@@ -60,8 +60,8 @@ pub struct ProductBody {
     #[serde(default)]
     #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
-    /// Of a parent, oldest first. A parent has no stock of its own, and is `available` while a variant
-    /// is.
+    /// The product's variants, oldest first. A product with variants has no stock of its own, and is
+    /// `available` while any variant is.
     #[serde(default)]
     #[schema(required = true)]
     pub variants: Vec<ProductVariantBody>,
@@ -74,7 +74,7 @@ pub struct ProductBody {
     /// Of a pre-order: the first day of shipping.
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// From then on, buyers cannot cancel a paid order.
+    /// The time from which buyers can no longer cancel a paid order.
     #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
     pub cancel_until: Option<String>,
     /// Price of one unit.
@@ -87,7 +87,8 @@ pub struct ProductBody {
     /// Open and upcoming sales; only for a single product.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sales: Option<Vec<SaleBody>>,
-    /// The sale that was created last, even if it is closed, but no draft; only when staff read a single product.
+    /// The product's most recently created sale that is not a draft, even if it is closed. Present only
+    /// when staff read a single product.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub last_sale_id: Option<String>,
@@ -215,7 +216,8 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// From then on, buyers cannot cancel a paid order. By default they can until it is shipped.
+    /// The time from which buyers can no longer cancel a paid order. By default they can cancel until it
+    /// is shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
     pub cancel_until: Option<String>,
@@ -280,7 +282,8 @@ patch! {
         /// The deadline for buyers to cancel a paid order. Existing orders keep theirs. `null` removes it.
         #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
         pub cancel_until: Option<String>,
-        /// In the currency of the product. Sales with `follows_product` take it until they open.
+        /// The new price, in the product's currency. It also applies to sales with `follows_product`
+        /// that have not opened yet.
         pub price: MoneyBody,
         pub waitlist: bool,
         /// `null` removes it.

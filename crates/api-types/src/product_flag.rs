@@ -13,7 +13,8 @@ pub struct ProductFlag {
     pub set: fn(&mut ProductUpdate, bool),
 }
 
-/// Append only: the order goes into the ids of imported products.
+/// All product flags. Add new ones only at the end, because the ids of imported products depend on this
+/// order.
 #[rustfmt::skip]
 pub const PRODUCT_FLAGS: &[ProductFlag] = &[
     flag("no_shipping", |it| it.no_shipping, |it, on| it.no_shipping = Some(on)),

@@ -22,7 +22,7 @@ pub struct NewReconciliation {
     pub provider: String,
 }
 
-/// The books of a payment provider for one day, against the orders.
+/// The comparison of one day's transactions at a payment provider with the shop's orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Reconciliation)]
 pub struct ReconciliationBody {
@@ -33,7 +33,7 @@ pub struct ReconciliationBody {
     #[schema(example = "2026-12-21")]
     pub day: String,
     pub provider: words::PaymentProvider,
-    /// When staff asked for a report that is not there yet.
+    /// When staff requested a report, while that report is still pending.
     pub requested_at: Option<String>,
     /// The newest report.
     pub report: Option<ReportBody>,
@@ -87,7 +87,8 @@ pub struct FindingBody {
     pub payment_id: String,
     /// `ord_...`
     pub order_id: String,
-    /// What the provider has: taken, less what went back. `null` if it knows nothing of the money.
+    /// The amount according to the provider: what it captured, less what was paid back. `null` if it has
+    /// no record of the money.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub provider_amount: Option<MoneyBody>,
 }

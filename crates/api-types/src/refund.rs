@@ -8,18 +8,19 @@ use utoipa::ToSchema;
 use crate::order::NewLine;
 use crate::patch::present;
 
-/// What goes back. Without `amount` and `lines`: all money and all units that are left.
+/// What to refund. Without `amount` and `lines`, all remaining money is refunded and all remaining units
+/// are taken back.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "amount": 5000, "reason": "The box was dented." }))]
 pub struct NewRefund {
-    /// Minor units. Without `lines`, no units move, unless it is all the money of an order that is not
-    /// shipped.
+    /// The amount to refund, in minor units. Without `lines`, no units are taken back, unless this is
+    /// all the money of an order that is not shipped.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
-    /// These units go back, and their price unless `amount` says otherwise. The last unit ends the
-    /// order.
+    /// The units to take back. Their price is refunded, unless `amount` is given. Taking back the last
+    /// unit ends the order.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,

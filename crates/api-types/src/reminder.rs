@@ -19,7 +19,8 @@ pub struct ReminderBody {
     pub object: Cow<'static, str>,
     /// `sal_...`: the whole sale.
     pub sale_id: String,
-    /// The sale of the variant that it was booked with. The mail shows that variant and links to it.
+    /// The sale of the variant for which the reminder was booked. The mail shows that variant and links
+    /// to it.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub variant_sale_id: Option<String>,
     /// When the sale opens.

@@ -21,18 +21,19 @@ pub struct PlanBody {
     pub sales: Vec<StoppedSale>,
     /// The products and variants that the restore withdrew, and that would be offered again.
     pub products: Vec<StoppedProduct>,
-    /// The draws that may already have been drawn in the lost time.
+    /// The draws that may already have taken place after the time that the data was restored to.
     pub draws: Vec<DoubtfulDraw>,
     /// The payments that a provider holds, and that have no order.
     pub unknown_payments: Vec<UnknownPayment>,
     /// The payments that have no order, and are only authorised. They are no obstacle.
     #[serde(default)]
     pub authorized_payments: Vec<UnknownPayment>,
-    /// `none`, `read` or `unread`; `null` if the shop is open. While the bucket is unread,
-    /// `refund_unknown` needs `force`.
+    /// Whether the backup bucket could be read: `read`, `unread`, or `none` without a bucket; `null` if
+    /// the shop is open. While it is `unread`, `refund_unknown` needs `force`.
     #[schema(example = "read")]
     pub bucket: Option<Cow<'static, str>>,
-    /// What the bucket has beyond the restored point; `null` if there is no bucket, or it does not answer.
+    /// The changes in the backup bucket that are newer than the restored data; `null` if there is no
+    /// bucket, or it does not answer.
     pub later_changes: Option<LaterChanges>,
     /// Why the reopening needs `force`.
     pub obstacles: Vec<Obstacle>,
@@ -60,7 +61,8 @@ pub struct StoppedProduct {
     pub name: String,
 }
 
-/// A draw that was due in the lost time, and has no result in the restored data.
+/// A draw that was due after the time that the data was restored to, and has no result in that data. It
+/// may already have taken place.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct DoubtfulDraw {
     /// Its sale.
@@ -70,7 +72,8 @@ pub struct DoubtfulDraw {
     /// How many entries the restored data has.
     #[schema(example = 120)]
     pub entries: u32,
-    /// Whether no entry can be missing. Drawing it again then gives the same order of entrants.
+    /// Whether the restored data is certain to have all entries. Repeating the draw then gives the same
+    /// order of entrants.
     pub same_result: bool,
 }
 
@@ -99,15 +102,16 @@ pub struct UnknownPayment {
 pub struct LaterChanges {
     /// The time of the latest one; `null` if there are none.
     pub latest_at: Option<String>,
-    /// How many are about orders or money, without those that the restore left out on purpose.
+    /// How many of the changes missing from the restored data concern orders or money, not counting
+    /// those that the restore left out on purpose.
     #[schema(example = 0)]
     pub of_orders: u64,
-    /// How many are about orders or money, and were left out on purpose.
+    /// How many changes to orders or money the restore left out on purpose.
     #[schema(example = 0)]
     pub left_out: u64,
     /// Whether the shop was reopened on another host after the restored point.
     pub reopened_elsewhere: bool,
-    /// Whether some could not be read.
+    /// Whether some of the changes in the backup bucket could not be read.
     pub has_unknown: bool,
 }
 
@@ -138,7 +142,8 @@ pub struct NewReopening {
     pub provider_refs: Option<Vec<String>>,
     /// Reopen in spite of obstacles.
     pub force: bool,
-    /// The doubtful draws that may be drawn. The sales of the others stay paused and undrawn.
+    /// The sales in the plan's `draws` whose draw may go ahead. The other sales in that list stay paused
+    /// and are not drawn.
     pub draw_sale_ids: Vec<String>,
 }
 

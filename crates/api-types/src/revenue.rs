@@ -17,7 +17,8 @@ pub struct RevenueBody {
     /// The shop's time zone, which determines when each day begins.
     #[schema(example = "Europe/Berlin")]
     pub time_zone: String,
-    /// Of a shop with orders from before feature level 3: what moved before this is not counted.
+    /// For a shop with orders from before feature level 3: the time from which revenue is counted.
+    /// Earlier payments and refunds are left out.
     #[schema(format = DateTime)]
     pub counted_from: Option<String>,
     /// Whether play money of the sandbox is in the sums. In production it is not.

@@ -34,7 +34,8 @@ pub struct SaleBody {
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
-    /// Whether it takes a new price of its product until it opens: it was made without a `price`.
+    /// Whether the sale's price follows its product's price until the sale opens. This is so if the sale
+    /// was created without a `price`.
     #[serde(default)]
     #[schema(required = true)]
     pub follows_product: bool,
@@ -56,7 +57,7 @@ pub struct SaleBody {
     pub draft: bool,
     /// Maximum number of units one customer may hold or own.
     pub per_customer_limit: u32,
-    /// How long an order may stay unpaid; `null`: the setting of the cluster.
+    /// How long an order may stay unpaid; `null` uses the shop-wide setting.
     pub pay_within_seconds: Option<i64>,
     /// How much of the stock the public sees.
     pub disclosure: words::Disclosure,
@@ -65,9 +66,10 @@ pub struct SaleBody {
     #[serde(default)]
     #[schema(required = true)]
     pub opening: OpeningBody,
-    /// The most entries of its line that become orders in one second; `null`: any number.
+    /// The maximum number of waitlist entries that become orders per second; `null` for no limit.
     pub admit_per_second: Option<u32>,
-    /// What counts as one person; `null`: the setting of the cluster.
+    /// How buyers are recognised as the same person for the purchase limit; `null` uses the shop-wide
+    /// setting.
     pub limit_by: Option<Vec<words::Identity>>,
     /// `code`: orders and entries need an `access_code`.
     #[serde(default = "crate::admission::open")]
@@ -77,27 +79,29 @@ pub struct SaleBody {
     pub state: words::SaleState,
     /// The stock. For a sale with variants, this is the sum over all of them.
     pub stock: StockBody,
-    /// Of a sale over variants. Orders and waitlist entries name the `sale_id` of one.
+    /// The sale's variants, if it has any. Orders and waitlist entries use the `sale_id` of one of them.
     #[serde(default)]
     #[schema(required = true)]
     pub variants: Vec<SaleVariantBody>,
-    /// Of a variant's sale: the whole sale, which has the window and the limit per customer.
+    /// For a variant's sale: the id of the parent sale, which sets the opening and closing times and the
+    /// limit per customer.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
     /// Only in staff's reads: how many buyers have booked a reminder of the whole sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 1200)]
     pub reminders: Option<u32>,
-    /// Only in staff's reads: how many of those were due, but could not be mailed before the opening.
+    /// How many reminders were due, but could not be mailed before the opening. Shown only to staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub reminders_missed: Option<u32>,
-    /// Only in staff's reads of a draft: the units that stay on sale in general stock for now. The sale
-    /// takes them when it is published, as far as they are left.
+    /// For a draft: the units that the sale will take from general stock when it is published, as far as
+    /// they are left. Until then they stay on sale there. Shown only to staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub units_to_take: Option<u64>,
-    /// What its seller has probably not intended. Only when it is created, and when staff read it alone.
+    /// Things about the sale that the seller probably did not intend. Present only when it is created,
+    /// and when staff read a single sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub warnings: Option<Vec<SaleWarningBody>>,
@@ -187,7 +191,8 @@ pub struct SaleVariantBody {
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
-    /// Only in staff's reads: whether it takes a new price of its product until the sale opens.
+    /// Whether the variant's sale price follows its product's price until the sale opens. Shown only to
+    /// staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub follows_product: Option<bool>,
@@ -334,11 +339,13 @@ pub struct NewSale {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub opening: Option<NewOpening>,
-    /// The most entries of its line that become orders in one second; default: any number.
+    /// The maximum number of waitlist entries that become orders per second. By default there is no
+    /// limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 100_000)]
     pub admit_per_second: Option<u32>,
-    /// What counts as one person; the account always does. Default: the setting of the cluster.
+    /// How buyers are recognised as the same person for the purchase limit. The account always counts.
+    /// Defaults to the shop-wide setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<words::Identity>>)]
     pub limit_by: Option<Vec<Identity>>,
@@ -357,11 +364,12 @@ pub struct NewSale {
     /// Hides the sale from buyers until you set `draft` to `false`. Nothing else changes for them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
-    /// Adds the units that the available stock lacks as new ones. It needs the permission `stock:adjust`.
+    /// If the product has too few available units, adds the missing ones as new stock. Needs the
+    /// permission `stock:adjust`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restock: bool,
-    /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
-    /// without it, that is taken for a typo.
+    /// Allows a sale that is already over, or whose `opens_at` is more than a day ago or over five years
+    /// ahead. Without it, such times are refused as typos.
     #[serde(default)]
     pub allow_past: bool,
 }
@@ -398,7 +406,7 @@ pub struct AddedSaleVariant {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SaleCancellation {
-    /// Mailed to its people. It stays with their orders, so leave personal data out.
+    /// Mailed to the sale's buyers and waitlist. It stays with their orders, so leave personal data out.
     #[schema(min_length = 1, max_length = 200, example = "The factory cannot deliver.")]
     pub reason: String,
 }
@@ -430,18 +438,21 @@ patch! {
     pub struct SaleChange {
         #[schema(min_length = 1, max_length = 100)]
         pub title: String,
-        /// Before the sale opens, or while it is paused. The only field of a variant's sale.
+        /// The new price. It can change only before the sale opens, or while it is paused. For a
+        /// variant's sale, no other field can be changed.
         pub price: MoneyBody,
-        /// Only before the sale opens. A draw that somebody has entered can only be put off.
+        /// The new opening time, accepted only before the sale opens. Once somebody has entered the
+        /// sale's draw, the opening can only be postponed.
         #[schema(format = DateTime)]
         pub opens_at: String,
         /// In the future; `null`: when staff close it.
         #[schema(format = DateTime)]
         pub closes_at: Option<String>,
-        /// Lowering it takes no units or places away. An entry above it is served up to it.
+        /// The new limit per customer. Lowering it takes away no units or waitlist places; an entry that
+        /// asks for more gets units up to the limit.
         #[schema(minimum = 1, maximum = 100)]
         pub per_customer_limit: u32,
-        /// Counts for later orders; `null`: the setting of the cluster.
+        /// The new time to pay, for later orders; `null` uses the shop-wide setting.
         #[schema(minimum = 60, maximum = 1_209_600)]
         pub pay_within_seconds: Option<i64>,
         pub disclosure: DisclosureBody as words::Disclosure,
@@ -451,15 +462,17 @@ patch! {
         /// The most waitlist entries that become orders per second; `null` for no limit.
         #[schema(minimum = 1, maximum = 100_000)]
         pub admit_per_second: Option<u32>,
-        /// Counts for later orders and entries; `null`: the setting of the cluster.
+        /// How buyers are recognised as the same person, for later orders and waitlist entries; `null`
+        /// uses the shop-wide setting.
         pub limit_by: Option<Vec<Identity>> as Option<Vec<words::Identity>>,
         /// Who may buy. Applies only to later orders and waitlist entries.
         pub access: Access as words::SaleAccess,
-        /// Moves the day of this sale's unshipped orders, and mails their buyers; `null`: that of the product.
-        /// The only field of a closed sale.
+        /// The new first day of shipping for this sale's unshipped orders, whose buyers get a mail;
+        /// `null` uses the product's date. This is the only field that can change once the sale is
+        /// closed.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
-        /// Counts for later orders; `null`: as the shop's profile says.
+        /// The new pick-up instructions, for later orders; `null` uses those in the shop's profile.
         #[schema(min_length = 1, max_length = 1000, example = "Lagerweg 2, on Saturday from 10 to 4.")]
         pub pickup_instructions: Option<String>,
         /// `false` publishes a draft. A published sale cannot become a draft again.

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use crate::message::MessageBody;
 use crate::money::MoneyBody;
 
-/// Sums over the orders of a sale. An order with other lines counts with this sale's share.
+/// Totals over the orders of a sale. If an order also has other items, only this sale's share counts.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = SaleTotals)]
 pub struct SaleTotalsBody {
@@ -44,7 +44,7 @@ pub struct SaleTotalsBody {
     pub refunded_tax: MoneyBody,
     /// Orders that were paid through the sandbox.
     pub test_orders: u64,
-    /// Whether those are in the sums. In production they are not.
+    /// Whether orders paid through the sandbox are included in the sums. In production they are not.
     pub includes_test_orders: bool,
     /// Sold units whose orders are archived. Archived orders are not in the sums.
     pub archived_units: u64,
@@ -66,7 +66,7 @@ pub struct CallOffBody {
     /// Orders that were shipped or handed over. Staff refund these one by one, if at all.
     #[schema(example = 0)]
     pub orders_shipped: u64,
-    /// Those that were handed over, and are still listed with `attention=called_off`.
+    /// Orders that were handed over without a parcel, and are still listed with `attention=called_off`.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub orders_listed: u64,

@@ -36,11 +36,12 @@ pub struct TokensBody {
 pub struct LoginBody {
     #[serde(flatten)]
     pub tokens: TokensBody,
-    /// For the next login on this device, also after a logout. It opens nothing by itself.
+    /// Send this token with the next login on this device, even after a logout. It grants no access by
+    /// itself.
     pub device_token: String,
 }
 
-/// A token for a customer of a shop's own server.
+/// An access token that the shop's own server has requested for one of its customers.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = IssuedToken)]
 pub struct IssuedTokenBody {

@@ -77,8 +77,8 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub external_transfer_seconds: Option<i64>,
-    /// How long a short hold lasts: a reservation from the storefront expires then, unless its buyer has
-    /// gone on.
+    /// How long a reservation from the storefront (a short hold) lasts, unless its buyer commits to the
+    /// order.
     #[serde(default)]
     #[schema(required = true)]
     pub commit_within_seconds: i64,
@@ -247,8 +247,8 @@ impl SettingsChange {
             || transfer_ms.is_some();
         let commit_within_ms = self.commit_within_seconds.map(|it| it.saturating_mul(1000));
         is_named.then(|| SettingsExtra {
-            // Drop the default value, so that a client can send back what it
-            // read even below this setting's level.
+            // Store the default as `None`, so that a client can send back the value that it read even if
+            // the cluster's feature level does not have this setting yet.
             commit_within_ms: commit_within_ms
                 .or(old.commit_within_ms)
                 .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),

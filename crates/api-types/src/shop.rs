@@ -100,11 +100,12 @@ pub struct ShopBody {
     #[serde(default)]
     #[schema(required = true)]
     pub footer_links: Vec<LinkBody>,
-    /// The setting of that name: whether customers can sign in with a code.
+    /// Whether customers can sign in with a mailed code. This mirrors the setting `code_login`.
     #[serde(default)]
     #[schema(required = true)]
     pub code_login: bool,
-    /// The setting of that name: whether staff see the customers of orders without giving a reason.
+    /// Whether staff see the customers of orders without giving a reason. This mirrors the setting
+    /// `show_customers`.
     #[serde(default)]
     #[schema(required = true)]
     pub show_customers: bool,
@@ -195,7 +196,8 @@ pub struct ShippingRuleBody {
     /// The subtotal from which on there is no fee.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free_from: Option<MoneyBody>,
-    /// The tax rate of everything that is shipped to these countries; 0 is an export. Prices stay.
+    /// The tax rate of everything that is shipped to these countries; 0 for exports. It does not change
+    /// the prices.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 10_000)]
     pub tax_basis_points: Option<u16>,
@@ -350,9 +352,9 @@ patch! {
         /// The colour of buttons and links: `#rrggbb`.
         #[schema(max_length = 7, example = "#d9412b")]
         pub accent_color: Option<String>,
-        /// Merged with what is there.
+        /// The seller's details to change; the others keep their values.
         pub seller: Option<SellerChange>,
-        /// Merged with what is there.
+        /// The legal pages to change; the others keep their text.
         pub pages: Option<PagesChange>,
         /// All rules; each country may be in one.
         #[schema(max_items = 50)]

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Advance {
-    /// Log time never goes back.
+    /// Seconds to move the cluster's clock forward. It can never be moved back.
     #[schema(minimum = 1, maximum = 315_360_000)]
     pub seconds: i64,
 }

@@ -25,7 +25,7 @@ pub struct UserBody {
     /// The language that they chose, or had when they signed up.
     #[schema(example = "en")]
     pub language: Option<String>,
-    /// What the shop calls its own user.
+    /// The user's id in the shop's own login system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
     /// The issuer that assigned `external_subject`.
@@ -64,7 +64,7 @@ pub struct StaffUserBody {
     /// First letters only; `null` without an account.
     #[schema(example = "h***@e***.com")]
     pub email: Option<String>,
-    /// What the shop calls its own user.
+    /// The user's id in the shop's own login system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_subject: Option<String>,
     /// The issuer that assigned `external_subject`.
@@ -118,8 +118,8 @@ pub struct TokenRequest {
     /// `usr_...`; or name the user by `external_subject`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<String>,
-    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
-    /// none is.
+    /// The issuer of `external_subject`: one of `auth.issuers`. Optional if exactly one is configured.
+    /// If none is, the issuer is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// The shop's own id of the user.

@@ -38,21 +38,23 @@ pub struct WaitlistEntryBody {
     /// How many are ahead in line: 0 means next. Without a draw it never grows, and is counted up to
     /// 1,000. `null` when the entry no longer waits, or waits for its draw.
     pub position: Option<u32>,
-    /// `false` in a sale with a draw: `position` is an upper bound. In other lines: more than 1,000
-    /// are ahead, so show "1000+".
+    /// Whether `position` is exact. If `false` in a sale with a draw, `position` is an upper bound. If
+    /// `false` in any other waitlist, more than 1,000 are ahead, so show "1000+".
     pub position_exact: bool,
-    /// `false` while staff have withdrawn what it waits for. It keeps its place.
+    /// `false` while staff have taken the item that the entry waits for off sale. The entry keeps its
+    /// place.
     #[serde(default = "crate::product::yes")]
     #[schema(required = true)]
     pub on_offer: bool,
-    /// While it is not on offer, and its own page may be hidden: the name of what it waits for.
+    /// The name of the item that the entry waits for. Present while `on_offer` is `false`, because the
+    /// item's own page may then be hidden.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Runner (Size: 42)")]
     pub name: Option<String>,
     /// When the price, the limit, the times or other terms last changed while it waited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terms_changed_at: Option<String>,
-    /// Of an entry that was made before the opening of a sale with a draw.
+    /// The draw receipt, if the entry was made before the opening of a sale with a draw.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draw: Option<EntryDrawBody>,
     /// The order that the entry became.
@@ -71,7 +73,7 @@ pub struct WaitlistEntryBody {
     pub address: Option<DeliveryAddress>,
     pub created_at: String,
     pub updated_at: String,
-    /// The log entry that last wrote the entry.
+    /// The revision at which this waitlist entry was last changed.
     pub revision: u64,
     /// The log entry that put the customer in line: it decides who is first.
     pub ticket: u64,
@@ -153,15 +155,16 @@ pub struct NewWaitlistEntry {
     /// Required unless the product has `no_shipping`, or with `address_later`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
-    /// Holds the units without an address. It must follow before the payment.
+    /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
     /// Makes the resulting order a reservation, which binds its buyer only once they pay or commit
     /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
-    /// Makes the reservation a short hold, and implies `reserve`. It expires 24 hours after the turn, unless
-    /// its buyer commits to it. An entry of a draw always gets the full time to pay.
+    /// Gives the resulting reservation a short deadline, and implies `reserve`. It expires 24 hours
+    /// after the entry becomes an order, unless its buyer commits to it. An entry of a draw always gets
+    /// the full time to pay.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_hold: bool,
     /// Required if the sale has `access: "code"`.
@@ -237,7 +240,7 @@ impl StaffEntryBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EntryRemoval {
-    /// Its owner is mailed this.
+    /// The reason for the removal, which is mailed to the entry's owner.
     #[schema(min_length = 1, max_length = 200, example = "Entered with many accounts.")]
     pub reason: String,
 }

@@ -186,8 +186,8 @@ patch! {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "overlap_seconds": 3600 }))]
 pub struct Rotation {
-    /// How long the old secret signs as well, 0 to 604800, which is 7 days; a day unless sent. Send 0
-    /// if others know it.
+    /// How many seconds the old secret still signs events along with the new one: 0 to 604800 (7 days),
+    /// by default one day. Send 0 if the old secret has leaked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 0, maximum = 604_800)]
     pub overlap_seconds: Option<i64>,
@@ -196,7 +196,8 @@ pub struct Rotation {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Replay {
-    /// The `id` or `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
+    /// The position after which events are sent again: an event's `id` or `REVISION:OFFSET`, or a bare
+    /// `REVISION` for the end of that log entry.
     #[schema(pattern = "^([0-9]{1,19}(:[0-9]{1,9})?|evt_[0-9A-Z]{26})$", example = "918273:0")]
     pub after: String,
 }

@@ -111,7 +111,7 @@ pub struct NewWishlistOrder {
     /// Required unless every product has `no_shipping`, or with `address_later`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
-    /// Holds the units without an address. It must follow before the payment.
+    /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
     /// Only reserves: the order binds its buyer once they pay or commit to it.

@@ -31,7 +31,8 @@ pub(super) enum Field<'a> {
     Parsed(&'a mut dyn Parsed),
 }
 
-/// A value that knows its text, and says what is wrong with another one.
+/// A setting's value that can be shown as text and parsed from text, with an error that explains invalid
+/// input.
 pub(super) trait Parsed {
     fn set(&mut self, text: &str) -> Result<(), String>;
     fn text(&self) -> String;

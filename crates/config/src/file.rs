@@ -14,7 +14,7 @@ use super::origin::Origin;
 use super::settings::NodeEntry;
 use super::{issuer, keys, syntax};
 
-/// Far more than all settings with their comments.
+/// The size limit for `cluster.toml`, far above what all settings with their comments need.
 const BYTES_MAX: usize = 1 << 20;
 
 impl Config {

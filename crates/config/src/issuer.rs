@@ -26,7 +26,8 @@ const KEYS: [&str; 11] = [
 const ISSUERS_MAX: usize = 16;
 /// Names longer than this are a mistake.
 const TEXT_BYTES_MAX: usize = 255;
-/// The issuer of this cluster's own tokens, and a word that stands for none.
+/// Reserved issuer names: `firstcome` issues this cluster's own tokens, and `self` stands for no
+/// configured issuer.
 const OWN_ISSUERS: [&str; 2] = ["firstcome", "self"];
 /// The registered JWT claims that cannot be used to identify a user.
 const CLAIMS: [&str; 6] = ["iss", "aud", "exp", "nbf", "iat", "jti"];

@@ -25,7 +25,8 @@ use super::field::Field;
 use super::shop_url::ShopUrl;
 use super::tls::Tls;
 
-/// A node of `cluster.nodes`: first contact and `--bootstrap` only.
+/// An entry of `cluster.nodes`. These entries are used only for the first contact with peers and for
+/// `--bootstrap`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NodeEntry {
     /// Name, unique in the cluster.
@@ -115,9 +116,11 @@ pub(super) struct Setting {
 
 /// More threads than this is a typo.
 const WORKERS_MAX: u64 = 1024;
-/// Supervisors give a node 60 s to stop, and it needs the rest for its requests and files.
+/// The upper limit for `node.stop_grace`. Supervisors give a node 60 s to stop, and it needs the rest to
+/// finish its requests and close its files.
 const STOP_GRACE_MAX: Duration = Duration::from_secs(20);
-/// The same timer runs while a request head arrives, which may take this long.
+/// The lower limit for `admission.idle_timeout`. That timeout also covers reading a request's headers,
+/// which may take this long.
 const IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 /// The longest idle timeout, which equals the maximum lifetime of a connection.
 const IDLE_TIMEOUT_MAX: Duration = Duration::from_hours(1);
@@ -132,7 +135,7 @@ macro_rules! settings {
     };
 }
 
-/// The table. The smallest values suit tests, not production.
+/// The table of all settings. Their minimum values suit tests, not production.
 pub(super) const SETTINGS: &[Setting] = settings! {
     "cluster.name" => Text(cluster_name);
     "node.name" => Text(node_name);
@@ -389,8 +392,8 @@ impl Settings {
         self.nodes.iter().find(|node| node.name == self.node_name)
     }
 
-    /// Sets the addresses that this node uses if `cluster.nodes` lists only others. It must have its
-    /// name already.
+    /// Sets the addresses that this node advertises if `cluster.nodes` lists only other nodes. Does
+    /// nothing unless the node's name is already set.
     pub fn advertise(&mut self, api: &str, peer: &str) {
         if self.node_name.is_empty() || self.nodes.is_empty() {
             return;

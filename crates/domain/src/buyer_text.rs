@@ -1,7 +1,7 @@
-//! The commands that carry [free text about a buyer](BuyerText).
+//! Finds the [free text about a buyer](BuyerText) in the commands that carry one.
 //!
-//! The node seals the text that this module finds in a command, and [`decide`](crate::decide()) refuses it
-//! in any other form.
+//! The node encrypts that text before it proposes the command, and [`decide`](crate::decide()) refuses
+//! it unencrypted.
 
 use crate::command::{Action, PaymentSettle, Settlement};
 use crate::kernel::id::{OrderId, UserId, WaitlistEntryId};
@@ -20,7 +20,7 @@ pub enum Subject {
 }
 
 impl Subject {
-    /// Returns whose it is, if it exists.
+    /// Returns the customer of the order or waitlist entry, or `None` if it does not exist.
     pub fn buyer(self, rows: &dyn RowSource) -> Option<UserId> {
         match self {
             Self::Order(id) => Some(rows.get::<Order>(id)?.customer),
@@ -52,12 +52,14 @@ macro_rules! text_of {
 }
 
 impl Action {
-    /// Returns the command's text about a buyer, if it has one, and what that is written on.
+    /// Returns the command's free text about a buyer, if it has one, and the order or waitlist entry
+    /// that the text belongs to.
     pub fn buyer_text(&self) -> Option<(Subject, &BuyerText)> {
         text_of!(self, &)
     }
 
-    /// Does the same as [`Self::buyer_text`], so that the text can be replaced.
+    /// Returns a mutable reference to the command's free text about a buyer, so that it can be replaced.
+    /// Otherwise like [`Self::buyer_text`].
     pub fn buyer_text_mut(&mut self) -> Option<(Subject, &mut BuyerText)> {
         text_of!(self, &mut)
     }

@@ -1,6 +1,8 @@
-//! Assertions on each decision. A broken invariant here is a bug in a rule: it panics, and the node
-//! stops before the bug spreads. Also derives the stock events from the written rows: one
-//! `stock.changed` for each pool, sold out, available again.
+//! Assertions on each decision. A broken invariant is a bug in a rule, so they panic, and the node stops
+//! before the bug spreads.
+//!
+//! This module also derives stock events from the written rows: one `stock.changed` for each stock pool,
+//! and an event when a sale sells out or is available again.
 
 use std::collections::BTreeSet;
 

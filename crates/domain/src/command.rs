@@ -121,7 +121,8 @@ pub struct Command {
     pub receipt: Option<ReceiptKey>,
     /// Present when the customer has no stored data yet, and this command stores some.
     pub newcomer: Option<Box<NewCustomer>>,
-    /// The version that the sender saw of the order that the action changes. From level 5 on.
+    /// The version of the affected order that the sender last saw, as a precondition. Available from
+    /// feature level 5.
     pub if_version: Option<u64>,
     /// The requested action.
     pub action: Action,

@@ -1,9 +1,9 @@
 //! The state machine: one command in, one decision out.
 //!
-//! Each log entry sweeps due rows, catches up the rows that the command touches, and then decides
-//! the command, which sees the writes of both steps. Those writes are kept even when the command is
-//! refused or replayed. A rule checks everything before it writes anything, so a refusal leaves no
-//! trace but its receipt.
+//! Each log entry first runs a bounded number of due timers (the sweep), then the due timers of the rows
+//! that the command touches (the catch-up). It then decides the command, which sees the writes of both
+//! steps. Those writes are kept even when the command is refused or replayed. A rule checks everything
+//! before it writes anything, so a refusal leaves no trace but its idempotency receipt.
 
 use std::sync::Arc;
 
@@ -108,7 +108,8 @@ impl Decision {
 impl Recorded {
     /// Returns the names of the events that this decision published.
     pub fn events(&self) -> impl Iterator<Item = &'static str> + '_ {
-        // A change to an existing journal row comes from retention, and has no new events.
+        // Only a new journal row has new events. An existing one changes only when retention removes old
+        // data.
         let journal = match self.changes.last() {
             Some(Change { before: None, after: Some(AnyRow::Journal(row)), .. }) => Some(row),
             _ => None,
@@ -125,16 +126,18 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     let mut draft = Draft::new(view, stamp);
     let is_tick = matches!(action, Action::Tick(_)) && *actor == Actor::Node;
     if let (Action::OutageEnd(fields), Actor::Node) = (action, *actor) {
-        // Apply this before the sweep, which would otherwise expire the holds that it extends.
+        // Apply the outage's deadline extension before running due timers, which would otherwise expire
+        // the unpaid orders that it extends.
         extension::end_outage(&mut draft, *fields);
     }
-    // Skip the sweep before closing the shop, or the units of an expired hold would go to the
-    // waitlist.
+    // Do not run due timers before a command that closes the shop. Otherwise an unpaid order could
+    // expire and pass its units to the waitlist.
     let closes = matches!(action, Action::EffectsHold(_) | Action::StaleDataReport(_));
     if !(closes && draft.has(Feature::ClosedAfterRestore)) {
         sweep::sweep(&mut draft, is_tick);
     }
-    // The session is checked in the log, because it may have ended since the node accepted its token.
+    // Check the session again when the log entry is applied, because it may have ended since the node
+    // accepted its token.
     let actor = match session::resolve(&mut draft, *actor) {
         Ok(actor) => actor,
         Err(refusal) => {
@@ -143,7 +146,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         }
     };
     let touches = action.touches();
-    // The sweep is bounded, so the rows that this command touches may still have overdue timers.
+    // Only a bounded number of due timers has run so far, so the rows that this command touches may
+    // still have overdue ones.
     let is_current = sweep::catch_up(&mut draft, actor, &touches);
     // The waitlist is served before the sender of this command.
     promotion::run(&mut draft);
@@ -168,19 +172,19 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         }
         return end(draft, Answer::Replayed { outcome: receipt.outcome, decided }, None, None);
     }
-    // A node that lags behind may have sealed with a retired key. Store no receipt, so that a retry
-    // is sealed again.
+    // A lagging node may have encrypted the command's data with a retired key. Store no idempotency
+    // receipt, so that a retry is encrypted anew.
     let data_key = newcomer.as_ref().map(|new| &new.data_key);
     if action.sealed().into_iter().chain(data_key).any(|it| keyring::is_retired(&mut draft, it)) {
         return refuse(draft, Refusal::KeyVersionRetired);
     }
-    // Another command may have stored a different data key for this customer first. Store no
-    // receipt here either.
+    // Another command may have stored a different data key for this customer first. Refuse without an
+    // idempotency receipt, so that a retry can succeed.
     if newcomer.as_ref().is_some_and(|new| !user::has_their_key(&mut draft, new)) {
         return refuse(draft, Refusal::DataKeyDiffers);
     }
-    // The node may have read a lower level than this entry has, and seals the text when it tries again.
-    // An invalid text is left to its rule.
+    // Refuse unencrypted text about a buyer. The proposing node may have seen an older feature level,
+    // and encrypts the text when it retries. Invalid text is left for the command's own rule to refuse.
     if let Some((_, BuyerText::Plain(text))) = action.buyer_text()
         && is_text(text, NOTE_CHARS_MAX, false)
         && draft.has(Feature::SealedTexts)
@@ -188,10 +192,12 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         return refuse(draft, Refusal::DataKeyDiffers);
     }
     if !is_current {
-        // The catch-up done so far is kept, so a retry makes progress.
+        // Overdue timers remain. Those that have run are kept despite the refusal, so a retry makes
+        // progress.
         return refuse(draft, Refusal::Backlog);
     }
-    // Timers and waitlists have written rows by now. A rule that refuses must add none to them.
+    // Count the writes that timers and waitlists have made so far. A rule that refuses the command must
+    // not add any.
     let background = draft.changes();
     let decided = precondition::require(&mut draft, actor, command.if_version, &touches)
         .and_then(|()| elsewhere::refuse(&mut draft, actor, action, &touches))
@@ -275,7 +281,8 @@ pub fn early_refusal(
         return None;
     };
     let mut draft = draft_at(later);
-    // A few reads per line say whether an early refusal is possible at all; most often it is not.
+    // Use a few reads per order line to check whether the order could be refused without a log entry.
+    // Most orders cannot.
     let possible = create::sums(&fields.lines).into_iter().any(|(pool, quantity)| {
         // If the pool does not exist, neither does the product or sale.
         let Some(units) = draft.get::<Pool>(pool) else { return true };
@@ -316,7 +323,8 @@ pub fn early_refusal(
     } else {
         refusal.needs_current_rows() || matches!(refusal, Refusal::SaleNotOpen { .. })
     };
-    // A blocked user or a closed session must get that refusal instead.
+    // If the user is blocked or the session is closed, skip the early refusal, so that the caller gets
+    // that error instead.
     if stands && session::resolve(&mut draft, command.actor).is_ok() { Some(refusal) } else { None }
 }
 
@@ -389,9 +397,9 @@ pub fn find_receipt(view: &dyn RowSource, scope: ReceiptScope) -> Option<(Receip
     })
 }
 
-/// The most receipts read for one scope: the live one, and expired ones that no Tick has dropped
-/// yet. A key can be reused after an hour at the earliest, and an expired receipt waits at most 7
-/// days to be dropped.
+/// The maximum number of receipts read for one idempotency key: the live one, and expired ones that no
+/// `Tick` command has dropped yet. A key can be reused after an hour at the earliest, and an expired
+/// receipt waits at most 7 days to be dropped.
 const RECEIPTS_MAX: usize = 1_000;
 
 /// Returns the command's idempotency key, if it has one. Always returns `None` for the node's own

@@ -43,7 +43,7 @@ pub(crate) struct Draft<'a> {
     derived_ids: u16,
     base_next_due: OnceCell<Option<Millis>>,
     level: OnceCell<Level>,
-    /// See [`Draft::quietly`].
+    /// Whether mails about single orders are suppressed; see [`Draft::quietly`].
     is_quiet: bool,
 }
 

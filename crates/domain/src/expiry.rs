@@ -80,7 +80,8 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> usize {
         left = left.saturating_sub(1);
     }
     for (end, user) in buyer_mails(draft.base(), now, left) {
-        // A timer that ran earlier in this Tick may have counted another mail.
+        // Read the row again: a timer that ran earlier in this log entry may have counted another mail,
+        // which delays the row's expiry.
         if draft.get::<BuyerMails>(user).is_some_and(|it| it.counted_until.last() == Some(&end)) {
             draft.delete::<BuyerMails>(user);
         }

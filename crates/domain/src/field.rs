@@ -1,8 +1,8 @@
-//! The limits of a command's fields.
+//! Validation of the fields of commands.
 //!
-//! A command states its limits once, in its `check`, which needs no rows and lists every invalid
-//! field. A route responds with the whole list before it proposes. `decide` trusts no sender, so it
-//! runs the same check and refuses with the first error. The order of refusals is fixed for each
+//! A command states its limits once, in its `check`, which needs no rows and lists every invalid field.
+//! An API route responds with the whole list before it proposes the command. `decide` trusts no sender,
+//! so it runs the same check and refuses with the first error. The order of refusals is fixed for each
 //! feature level, so a rule that reads rows between two field checks handles the list in parts.
 
 use std::borrow::Cow;
@@ -153,7 +153,8 @@ impl Errors {
         self.text(pointer, text, chars_max, false)
     }
 
-    /// Validates an optional text about a buyer. The node has validated a sealed one before sealing it.
+    /// Validates an optional free text about a buyer. An encrypted text is not checked here, because the
+    /// node validated it before encrypting it.
     pub(crate) fn buyer_text(self, pointer: &str, text: Option<&BuyerText>) -> Self {
         match text {
             Some(BuyerText::Sealed(it)) => {
@@ -274,7 +275,7 @@ pub(crate) fn text_if_any(
 }
 
 /// Refuses encrypted credentials that are empty or larger than 64 KiB. That leaves room for a
-/// certificate chain with its key, which has a few KiB.
+/// certificate chain with its key, which takes a few KiB.
 pub(crate) fn credentials(sealed: &Sealed) -> Result<(), Refusal> {
     require((1..=64 * 1024).contains(&sealed.0.len()), "/sealed", "out_of_range")
 }

@@ -59,7 +59,8 @@ use crate::user::row::User;
 use crate::waitlist::row::UnitsWait;
 use crate::waitlist::row::WaitlistEntry;
 
-/// The rows of one state, one kind after the other. Storage reads its tables, in key order.
+/// Read access to all rows of the state, one kind of row at a time. Storage implements it by reading its
+/// tables in key order.
 pub trait Rows {
     /// Why rows could not be read.
     type Error;
@@ -152,7 +153,8 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     Ok(check.finish())
 }
 
-/// Sums per pool; signed and wide, so that a wrong state cannot overflow them.
+/// The stock sums of one pool. They are signed and wide, so that even a corrupt state cannot overflow
+/// them.
 #[derive(Clone, Copy, Default)]
 struct PoolSums {
     /// Net flow into each state, according to the ledger.
@@ -204,7 +206,8 @@ struct Check {
     lines: BTreeMap<PoolId, Waiters>,
     leaves: BTreeMap<SaleId, u32>,
     fates: BTreeMap<(SaleId, &'static str), u32>,
-    /// Sales whose available units are held back for a draw, or for one of its entries.
+    /// Sales whose available units are held back, either until their draw takes place or for one of its
+    /// entries.
     undrawn: BTreeSet<SaleId>,
     passed_over: Vec<(PoolId, UserId)>,
     /// The customers with an unpaid order, by whole sale.
@@ -346,7 +349,8 @@ impl Check {
         let waits = if status.is_terminal() {
             order.due_at.is_none()
         } else {
-            // These statuses need no timer, because they may wait for staff.
+            // `Paid`, `Shipping` and `ReturnRequested` orders need no timer, because they may be waiting
+            // for staff.
             order.due_at.is_some()
                 || matches!(status, Status::Paid | Status::Shipping | Status::ReturnRequested)
         };
@@ -475,8 +479,8 @@ impl Check {
         });
     }
 
-    /// Checks S8 for one pool: reports a violation if it is open and has enough units for a waiting
-    /// entry, unless its timer is due or a restore has paused sales.
+    /// Checks invariant S8 for one pool: reports a violation if the pool is open and has enough units
+    /// for a waiting entry, unless its timer is due or a restore has paused sales.
     fn no_idle_units(&mut self, pool: PoolId, is_open: bool, due_at: Option<Millis>) {
         let available = self.pools.get(&pool).map_or(0, |pool| pool.balances.available);
         let smallest = self.lines.get(&pool).and_then(|line| line.smallest);

@@ -49,17 +49,18 @@ pub enum Done {
     Sale(Box<Sale>, Pool, bool),
     /// The balances of one pool after an adjustment.
     Stock(Pool),
-    /// An order, shared with the draft: the outcome of a purchase is encoded from the row.
+    /// An order. It is shared with the decision's write buffer, so the outcome of a purchase is encoded
+    /// directly from the row.
     Order(Arc<Order>),
     /// The settings.
     Settings(Box<Settings>),
     /// The feature level.
     FeatureLevel(u16),
-    /// A sweep.
+    /// A `Tick` command has run the timers that were due.
     Ticked {
-        /// More rows are due now.
+        /// Whether more timers are already due.
         more: bool,
-        /// When the next row is due.
+        /// When the next timer is due.
         next_due: Option<Millis>,
     },
     /// An item of a wishlist.
@@ -91,7 +92,7 @@ pub enum Done {
     SaleExtended {
         /// The sale.
         sale: SaleId,
-        /// How much.
+        /// How much more time the orders got.
         more: ExtensionLength,
     },
     /// The command succeeded and has no result. Holds the target to record in the audit log.
@@ -102,9 +103,9 @@ pub enum Done {
     Reconciliation(Arc<Reconciliation>),
     /// The shop's profile.
     Shop(Arc<Shop>),
-    /// Like `Product`, with its variants.
+    /// A parent product and its general stock, with its variants.
     ParentProduct(Box<Product>, Pool, Vec<Variant>),
-    /// Like `Sale`, with its variants.
+    /// A parent sale, its stock, whether its product is discontinued, and its variants.
     ParentSale(Box<Sale>, Pool, bool, Vec<Variant>),
     /// A picture, which the command may have removed.
     Image(Image),
@@ -117,7 +118,7 @@ pub enum Done {
     },
     /// A message from staff, as first stored.
     Message(Arc<Mailing>),
-    /// Like `Settings`, with the settings of level 3.
+    /// The settings, with those that feature level 3 added.
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
     /// The encrypted response to a request, for its retries.
     Response(Sealed),
@@ -207,8 +208,8 @@ pub enum Kind {
     Reminder,
 }
 
-/// Why a rule refused a command. The code is the contract; the fields say what would have to
-/// change.
+/// Why a rule refused a command. Its error code is a stable part of the API, and its fields say what
+/// would have to change.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Refusal {
     /// The actor lacks the permission.
@@ -238,9 +239,9 @@ pub enum Refusal {
     IdInUse,
     /// A product keeps the currency it was created with.
     CurrencyFixed,
-    /// The source bucket (available or scrapped) has too few units.
+    /// The state that the units are taken from (available or scrapped) has too few units.
     NotEnoughUnits {
-        /// Units in the source bucket.
+        /// The number of units in that state.
         available: u64,
     },
     /// The change is not allowed while the sale is open.
@@ -344,7 +345,7 @@ pub enum Refusal {
     WishlistEmpty,
     /// The customer has the maximum number of saved addresses.
     AddressLimit,
-    /// Nodes that do not have this version of the master key.
+    /// Some nodes do not have this version of the master key.
     KeyVersionMissing {
         /// Their ids.
         nodes: Vec<u64>,
@@ -391,7 +392,7 @@ pub enum Refusal {
     EmailTaken,
     /// There is an admin already.
     AdminExists,
-    /// No other admin could log in.
+    /// The change would leave no admin who can log in.
     LastAdmin,
     /// The customer has open orders.
     OrdersOpen,
@@ -411,8 +412,8 @@ pub enum Refusal {
         /// The most there may be.
         limit: u32,
     },
-    /// Nothing was decided: catching up the rows that the command touches takes more than one log
-    /// entry.
+    /// Nothing was decided, because the overdue timers of the rows that the command touches need more
+    /// than one log entry to run.
     Backlog,
     /// The order is in an archive file, and no longer changes.
     Archived,
@@ -478,8 +479,8 @@ pub enum Refusal {
     SecondFactorInvalid,
     /// The user has a second factor already.
     SecondFactorExists,
-    /// The draw has entries, so it cannot change. Its opening is fixed too, except that it can be
-    /// postponed from level 3 on.
+    /// The draw already has entries, so it cannot be changed. Its opening time is fixed too, except that
+    /// it can be postponed from feature level 3 on.
     DrawEntered,
     /// The sale needs an access code, and the one sent is missing, unknown or used up.
     AccessCodeInvalid,
@@ -489,12 +490,13 @@ pub enum Refusal {
     EntryRemoved,
     /// The setting `code_login` is off. From level 3 on.
     CodeLoginOff,
-    /// The money is not the order's total. This and the later ones are from level 4 on.
+    /// The amount received differs from the order's total. This and the later variants exist from
+    /// feature level 4 on.
     AmountDiffers {
         /// What the order costs.
         total: Money,
     },
-    /// The shop does not offer the withdrawal function, and did not when the order was placed.
+    /// The shop does not let buyers declare a legal withdrawal, and did not when the order was placed.
     WithdrawalOff,
     /// The order has no units left.
     NothingToWithdraw,
@@ -504,7 +506,7 @@ pub enum Refusal {
     MessageSent,
     /// Only the seller's other shop can do that with the order.
     HandledElsewhere {
-        /// What that shop calls it.
+        /// The order's number in the other shop.
         number: Option<String>,
     },
     /// The transfer was reversed already, or its money was spent or paid back. This and the later ones are

@@ -47,17 +47,18 @@ pub(crate) trait Rule: Versioned {
 pub(crate) enum Touch {
     /// An order that may be overdue.
     Order(OrderId),
-    /// A sale that may have opened or closed.
+    /// A sale whose opening or closing may be due.
     Sale(SaleId),
     /// The actor's own unpaid order on a sale.
     OwnHold(SaleId),
     /// A customer's unpaid order on a sale.
     Hold(SaleId, UserId),
-    /// Everything that an order of the actor's whole wishlist would touch.
+    /// All that an order for the actor's whole wishlist would depend on.
     OwnWishlist,
-    /// An expired order, and what a new order of its lines touches.
+    /// An expired order, and all that a new order with the same lines would depend on.
     Reinstatement(OrderId),
-    /// Units that the command takes out of a pool: overdue orders give theirs back.
+    /// Units that the command takes from a pool. Overdue orders must first expire and release their
+    /// units.
     Units(PoolId, u64),
     /// Units that the command takes out of the general stock of a sale's product.
     GeneralUnits(SaleId, u64),

@@ -9,10 +9,10 @@ use crate::kernel::key::Key;
 use crate::kernel::row::TableId;
 use crate::registry::AnyRow;
 
-/// Room for the rows of a purchase.
+/// The initial capacity: enough for the rows that a purchase touches.
 const ROWS_USUAL: usize = 24;
 
-/// One row: as it was, and as it is now.
+/// One row, as it was before the decision and as it is now.
 pub(crate) struct Slot {
     key: Key,
     pub(crate) before: Option<AnyRow>,
@@ -24,8 +24,8 @@ pub(crate) struct Slots {
     rows: Vec<Slot>,
     /// The table and the position of each row.
     sorted: Vec<(TableId, usize)>,
-    /// The [`bit`] of each table that has a row here. A decision asks for the written rows of many tables
-    /// that it has not touched.
+    /// A bit set with the [`bit`] of each table that has a row here. It gives a quick answer for the
+    /// many untouched tables whose written rows a decision asks for.
     tables: u128,
 }
 

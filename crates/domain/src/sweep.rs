@@ -32,22 +32,24 @@ pub const AHEAD_ROWS_MAX: usize = 32;
 /// The most overdue orders expired for each pool that has too few units for a command. An order
 /// line has at most 100 units, and each expired order frees at least one, so this is always enough.
 pub const SHORT_POOL_ORDERS_MAX: usize = 100;
-/// Changes that background work may make in one log entry: the 12-bit row counter of derived
-/// ids counts to 4,096, and the command and its events need the rest.
+/// The most changes that background work may make in one log entry. Derived ids have a 12-bit row
+/// counter, which allows 4,096 rows per entry, and the command and its events need the rest.
 pub const BACKGROUND_CHANGES_MAX: usize = 2_000;
-/// How many of the background changes the sweep may use before a command other than a Tick. The
-/// rest is reserved for the rows that the command touches.
+/// The most changes that due timers may make before a command other than `Tick`. The rest of the
+/// allowance for background work is reserved for the timers of the rows that the command touches.
 const AHEAD_CHANGES_MAX: usize = 1_000;
-/// Rows of the journal that retention handles in one Tick: each is a disk write, and purchases wait for
+/// The most expired journal rows that one `Tick` cleans up. Each is a disk write, and purchases wait for
 /// all of them.
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
-/// The most changes that one due row can cause. An order of 20 lines on closed sales writes itself,
-/// a mail and a provider call, and per line two pools, a usage, the release, and two movements that
-/// return the units to the product. Identities and an access code add up to 41 more, and level 3 a
-/// few; the margin of [`BACKGROUND_CHANGES_MAX`] covers those, because level 1 fixes this number.
+/// The most changes that one row's timer can cause. The worst case is an order of 20 lines on closed
+/// sales. It writes the order, a mail and a provider call, and for each line two pools, a purchase
+/// count, the release, and two movements that return the units to the product.
+///
+/// Per-person counts and an access code add up to 41 more changes, and feature level 3 a few. Level 1
+/// fixes this number, so the margin of [`BACKGROUND_CHANGES_MAX`] covers those.
 pub const STEP_CHANGES_MAX: usize = 123;
 
-/// Sweeps due rows, and nothing else.
+/// The housekeeping command, which runs due timers and drops expired rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Tick;
 
@@ -103,7 +105,7 @@ fn when_due(draft: &mut Draft<'_>, row: DueRow) {
 }
 
 /// Clears a product's timer, which is set when its waitlist could not be served in one log entry.
-/// Writing the product makes promotion visit it again.
+/// Because this writes the product, the decision goes on to serve the waitlist.
 fn forget_timer(draft: &mut Draft<'_>, id: ProductId) {
     if let Some(product) = draft.get::<Product>(id) {
         draft.put(Product { due_at: None, ..(*product).clone() });

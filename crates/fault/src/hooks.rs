@@ -58,7 +58,7 @@ pub fn install_for_prove() {
     }
 }
 
-/// Returns whether this process can be broken on demand.
+/// Returns whether fault injection is turned on in this process.
 #[inline]
 pub fn is_installed() -> bool {
     hooks().is_some()

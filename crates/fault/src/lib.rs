@@ -57,23 +57,24 @@ named! {
         LateCaptureRevivesOrder = "late_capture_revives_order",
         /// The customer's limit is checked before the receipt of a retry is looked up.
         LimitBeforeReceipt = "limit_before_receipt",
-        /// No outcome is remembered.
+        /// No outcome is stored under an idempotency key.
         NoReceipt = "no_receipt",
         /// An idempotency key returns its stored outcome even for a different request.
         ReceiptIgnoresBody = "receipt_ignores_body",
-        /// The way from a key to its receipt does not travel with a snapshot.
+        /// The index from idempotency keys to their stored outcomes is left empty when a snapshot is
+        /// installed.
         ReceiptNotInSnapshot = "receipt_not_in_snapshot",
         /// Money that arrives for an ended order is not refunded.
         RefundForgotten = "refund_forgotten",
-        /// The leader's stamp counts as it is, even behind the last one.
+        /// The leader's timestamp is used even if it is before the previous log time.
         StampGoesBack = "stamp_goes_back",
         /// Each node ends orders by its own clock.
         ExpireByLocalTime = "expire_by_local_time",
         /// Each node applies entries at its own time.
         ApplyReadsWallClock = "apply_reads_wall_clock",
-        /// Rows that are due come in an order that differs from node to node.
+        /// Due timers run in an order that differs from node to node.
         UnorderedIteration = "unordered_iteration",
-        /// A command is decided although more is due on what it names.
+        /// A command is decided before the due timers that affect it have run.
         BacklogDecides = "backlog_decides",
         /// Entries are acknowledged before they are synced.
         AckBeforeFsync = "ack_before_fsync",
@@ -83,26 +84,27 @@ named! {
         TruncateSkipped = "truncate_skipped",
         /// A checkpoint writes its rows and its applied index in separate transactions.
         AppliedIndexInSecondTransaction = "applied_index_in_second_transaction",
-        /// A checkpoint does not wait for the log.
+        /// A checkpoint is written without waiting until the log is durable.
         CheckpointAheadOfLog = "checkpoint_ahead_of_log",
-        /// A received state gets its name, but the directory is not synced. The index file skips
-        /// its directory sync too, which would otherwise hide the bug.
+        /// A received snapshot is renamed into place, but the directory is not synced. The index file
+        /// skips its directory sync too, which would otherwise hide the bug.
         RenameWithoutDirSync = "rename_without_dir_sync",
-        /// The log forgets entries that no checkpoint has.
+        /// The log is purged of entries that no checkpoint covers yet.
         PurgeTooFar = "purge_too_far",
         /// A snapshot's metadata claims a later log index than its rows reflect.
         SnapshotMetaAhead = "snapshot_meta_ahead",
-        /// A failed commit counts as one that worked.
+        /// A failed write to the log is treated as successful.
         IoErrorIgnored = "io_error_ignored",
-        /// A follower reads what it has, without asking how far "now" is.
+        /// A follower serves reads from its local state, without requesting a read index.
         StaleFollowerRead = "stale_follower_read",
-        /// A leader reads what it has for as long as it believes to lead.
+        /// A leader serves reads from its local state, without a read index, for as long as it believes
+        /// that it is the leader.
         LeaseReadAfterPause = "lease_read_after_pause",
         /// An early refusal may be based on arbitrarily stale state.
         EarlyRefusalTooOld = "early_refusal_too_old",
         /// A command whose outcome is unknown is reported as not executed.
         MaybeReportedAsNo = "maybe_reported_as_no",
-        /// A command without a key is proposed again after its answer was lost.
+        /// A command without an idempotency key is proposed again after its response was lost.
         BlindRetryWithoutKey = "blind_retry_without_key",
         /// The idempotency key is dropped when a command is forwarded to the leader.
         ForwardDropsKey = "forward_drops_key",
@@ -116,55 +118,56 @@ named! {
         ClosedSessionStaysCached = "closed_session_stays_cached",
         /// A second renewal within the grace period counts as reuse.
         GraceForgotten = "grace_forgotten",
-        /// Each node counts the wrong tries of a code that were typed at it.
+        /// Wrong attempts at an e-mail code are counted per node, instead of across the cluster.
         TriesPerNode = "tries_per_node",
-        /// A sign-up counts if its address was free and proven when its node looked.
+        /// A sign-up relies on its node's earlier check that the e-mail address is free and verified.
         EmailCheckedOutsideLog = "email_checked_outside_log",
-        /// A new password leaves the epoch of its user as it was.
+        /// A password reset does not increment the user's token epoch, so old sessions stay valid.
         ResetKeepsEpoch = "reset_keeps_epoch",
-        /// A sealed value can be opened as somebody else's.
+        /// An encrypted value is not bound to its owner, so it can be decrypted as somebody else's.
         SealWithoutOwner = "seal_without_owner",
         /// A capture that is reported a second time counts as another one.
         SettleTwice = "settle_twice",
         /// The buyer is charged although the order has ended.
         FenceIgnored = "fence_ignored",
-        /// A provider gets another key each time it is asked the same.
+        /// Each retry of a call to a payment provider uses a new idempotency key.
         NewKeyOnRetry = "new_key_on_retry",
         /// A provider is called before the log has recorded that the call begins.
         DeposedLeaderActs = "deposed_leader_acts",
         /// The last in line is served first.
         WaiterOvertaken = "waiter_overtaken",
-        /// Whoever waits gets units, whatever became of them since they joined.
+        /// A waitlist entry becomes an order without a check that its customer is still active.
         PromotionUnchecked = "promotion_unchecked",
-        /// An order is announced before it is decided.
+        /// The event for a new order is published even though the order may still be refused.
         EventBeforeOrder = "event_before_order",
         /// The timers of an order all run from the time at which it was placed.
         TimerFromCreation = "timer_from_creation",
         /// A partial refund gives back all the money that is left.
         PartialRefundSendsRest = "partial_refund_sends_rest",
-        /// Units that are refunded from an order that goes on stay sold.
+        /// Units that are refunded from an order stay sold, unless they are the last of their line.
         RefundedUnitsStaySold = "refunded_units_stay_sold",
-        /// A call-off leaves a ticket alone if a parcel of the same order has left.
+        /// Calling off a sale goes by an order's status instead of its lines, so it skips a ticket if a
+        /// parcel of the same order has shipped.
         CallOffSkipsShippedOrders = "call_off_skips_shipped_orders",
         /// A customer's limit counts for each variant of a sale, not for the whole sale.
         LimitPerVariant = "limit_per_variant",
-        /// Units that staff take out of a draw before its opening are no act.
+        /// A draw's report omits that staff took units out of the sale before its opening.
         WithdrawnUnitsOverlooked = "withdrawn_units_overlooked",
-        /// People in line get no notice when their variant becomes another.
+        /// Buyers on a waitlist are not notified when the options of their variant change.
         ItemChangedInSilence = "item_changed_in_silence",
-        /// People in line get no notice of a new limit.
+        /// Buyers on a waitlist are not notified when the purchase limit changes.
         LimitChangedInSilence = "limit_changed_in_silence",
-        /// The freeze leaves the last entry out of the list of a draw.
+        /// The last entry is left out when a draw's list of entries is frozen.
         DrawDropsEntry = "draw_drops_entry",
-        /// An entry that comes after the freeze is added to the list.
+        /// An entry that arrives after a draw's list is frozen is added to that list.
         DrawTakesLateEntry = "draw_takes_late_entry",
-        /// An entry that comes after the draw has it thrown again, with other randomness.
+        /// An entry that arrives after the draw causes it to be held again, with new randomness.
         DrawThrownAgain = "draw_thrown_again",
         /// The outcome of a draw says that a winner whom staff removed did not pay.
         RemovedWinnerUnpaid = "removed_winner_unpaid",
         /// A sign-in code is not used up by its login.
         SignInCodeReused = "sign_in_code_reused",
-        /// A payment in the other shop pays for its order, whatever its total.
+        /// A payment in the seller's other shop is accepted for its order, even if the total is wrong.
         OtherTotalPays = "other_total_pays",
         /// A page of a database is verified only at its first read after a start.
         PageVerifiedOnce = "page_verified_once",
@@ -176,27 +179,32 @@ named! {
         SnapshotSentUnchecked = "snapshot_sent_unchecked",
         /// A damaged snapshot is handed to Raft, which stops its receiver.
         SnapshotTakenUnchecked = "snapshot_taken_unchecked",
-        /// A node ignores that its peers remember a later term or checkpoint of it.
+        /// A node ignores that its peers remember it at a later term or checkpoint than it has now.
         RollbackUnnoticed = "rollback_unnoticed",
         /// A follower ignores that it lacks entries that it has acknowledged.
         LostEntriesUnnoticed = "lost_entries_unnoticed",
         /// A node follows a leader whose log conflicts with its own committed entries.
         ConflictUnnoticed = "conflict_unnoticed",
-        /// A node that is alone opens although one of its backups is ahead of its log.
+        /// The only voter of a cluster starts although one of its backups is ahead of its log.
         LaterBackupIgnored = "later_backup_ignored",
         /// An assertion in the rules fails for an order of exactly seven units.
         RuleAssertionFails = "rule_assertion_fails",
-        /// A leader gives way to a voter that has no majority without it, and stays out of elections.
+        /// A leader steps down for a voter that cannot win a majority without it, and then stays out of
+        /// elections.
         GivesWayToNobody = "gives_way_to_nobody",
-        /// A leader stays although it cannot reach a part of a healthy majority.
+        /// A leader does not hand over to a better connected voter, although it cannot reach part of a
+        /// healthy majority.
         StrandedVoterIgnored = "stranded_voter_ignored",
-        /// An empty node counts a founder that does not answer as empty.
+        /// When forming a cluster, an empty node assumes that a founding node which does not respond is
+        /// empty too.
         SilentFounderIsEmpty = "silent_founder_is_empty",
-        /// Empty founders form a shop although a member of another one calls them.
+        /// Empty founding nodes form a new cluster, although a member of an existing one has contacted
+        /// them.
         SurvivorsCallIgnored = "survivors_call_ignored",
-        /// Calls to the outside world do not wait for the bucket.
+        /// Calls to external services do not wait until the log is uploaded to the backup bucket.
         CallBeforeUpload = "call_before_upload",
-        /// A host sells on although another history has claimed the bucket.
+        /// A host keeps selling although a later incarnation of the cluster has claimed the backup
+        /// bucket.
         LaterClaimIgnored = "later_claim_ignored",
         /// A leader uploads without claiming to be the only writer.
         WriterUnfenced = "writer_unfenced",
@@ -208,13 +216,14 @@ named! {
         ClosingBucketAccepted = "closing_bucket_accepted",
         /// A list of the bucket ends at its first empty page.
         EmptyPageEndsList = "empty_page_ends_list",
-        /// A reopening refunds although the bucket could not be read.
+        /// Reopening a restored shop refunds payments although the backup bucket could not be read.
         UnreadBucketIsEmpty = "unread_bucket_is_empty",
         /// A reopening calls the provider before it records the refund.
         RefundBeforeRecord = "refund_before_record",
         /// A refused reopening leaves its claim in the bucket.
         ClaimNotRetracted = "claim_not_retracted",
-        /// A shop that has reopened without its bucket never compares itself with it.
+        /// A shop that has reopened without checking its backup bucket never makes that comparison
+        /// later.
         ComparisonForgotten = "comparison_forgotten",
         /// An order ends and frees its units while our own backlog delays closing its payment link.
         BacklogFreesUnits = "backlog_frees_units",
@@ -234,7 +243,8 @@ named! {
         ApplyCommitBefore = "apply_commit_before",
         /// The committed entries are applied, but no response has been sent yet.
         ApplyCommitAfter = "apply_commit_after",
-        /// The rows of a checkpoint are frozen, the log is durable, nothing is written.
+        /// A checkpoint's rows are frozen and the log is durable, but the rows have not been written
+        /// yet.
         CheckpointBefore = "checkpoint_before",
         /// The checkpoint is durable, and not in use yet.
         CheckpointAfter = "checkpoint_after",
@@ -246,9 +256,10 @@ named! {
         MembershipSaveBefore = "membership_save_before",
         /// The new membership has just been applied.
         MembershipSaveAfter = "membership_save_after",
-        /// The log allows a call to a payment provider; nobody has made it.
+        /// The log has recorded that a call to a payment provider may begin, but the call has not been
+        /// made yet.
         PaymentCallBefore = "payment_call_before",
-        /// The provider has answered; nobody has proposed what it said.
+        /// The payment provider has responded, but its response has not been proposed to the log yet.
         PaymentCallAfter = "payment_call_after",
         /// A repair has made one more change durable.
         RepairStep = "repair_step",
@@ -260,9 +271,9 @@ named! {
     File {
         /// The Raft log.
         Log = "log",
-        /// The rows, and a snapshot that is to become them.
+        /// The state file with the rows, and a received snapshot that will replace it.
         State = "state",
-        /// Identity, markers and names.
+        /// Any other file, such as the node's identity or a marker file, and directory syncs.
         Other = "other",
     }
 }
@@ -272,7 +283,7 @@ named! {
     Trigger {
         /// Stand for election now.
         Elect = "elect",
-        /// Make a checkpoint, move the snapshot mark and purge.
+        /// Make a checkpoint, record it as the latest snapshot, and purge the log.
         Snapshot = "snapshot",
     }
 }

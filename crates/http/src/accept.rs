@@ -6,7 +6,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 
 use crate::content::{Content, Encoding};
 
-/// Shorter bodies are not worth the work.
+/// The smallest body that is compressed, in bytes. Compressing shorter ones is not worth the work.
 const COMPRESSED_FROM: usize = 1024;
 
 /// A read request's content negotiation headers.

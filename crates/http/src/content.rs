@@ -12,7 +12,8 @@ use zstd::bulk::Compressor;
 
 /// A fast level, to leave CPU time for purchases.
 const ZSTD_LEVEL: i32 = 1;
-/// For what is compressed only once. Higher levels would hold up the first request for a second.
+/// The zstd level for static content, which is compressed only once. Higher levels would delay the first
+/// request by a second.
 const ZSTD_LEVEL_STATIC: i32 = 9;
 
 thread_local! {

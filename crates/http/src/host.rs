@@ -33,7 +33,8 @@ pub trait Host: Send + Sync {
     /// Checks whether the API would refuse this purchase as sold out, without placing an order. On
     /// `false`, the page has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
-    /// Waits until it is the turn of a purchase or waitlist entry.
+    /// Waits until a purchase or a waitlist entry is admitted. A node handles only a limited number at
+    /// once.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Turn>;
     /// Waits in the load shedder's queue for a form other than a purchase, and returns its
     /// priority.
@@ -87,7 +88,7 @@ pub trait Host: Send + Sync {
     fn quicknet(&self) -> Chain;
 }
 
-/// A buy form without an access code.
+/// A submitted buy form that has no access code.
 pub struct Click<'a> {
     /// The buyer's access token.
     pub token: &'a str,
@@ -101,7 +102,7 @@ pub struct Click<'a> {
     pub headers: &'a HeaderMap,
 }
 
-/// All that a click needs of the buyer's addresses. None of it is encrypted.
+/// The buyer's default address, reduced to what a submitted buy form needs. None of it is encrypted.
 pub enum DefaultAddress {
     /// The buyer has no default address.
     Missing,

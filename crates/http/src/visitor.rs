@@ -13,7 +13,7 @@ pub struct BrowserTokens {
     pub refresh: Option<String>,
 }
 
-/// The priority of a visit.
+/// The load shedding priority of a page request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
     /// Staff, and buyers who hold an order, including one promoted from a waitlist.

@@ -27,14 +27,15 @@ fn bundle(tag: &str, files: &[&str]) -> FluentBundle<FluentResource> {
     bundle
 }
 
-/// Regions that write dates as another one does, whose folder they take.
+/// Pairs of a locale and the regional locales that use its translation folder, because they write dates
+/// the same way.
 const ALIKE: [(&str, &str); 2] = [
     ("en-AU", "en-HK en-IN en-NZ en-SG"),
     ("en-GB", "en-150 en-AT en-BE en-CH en-DE en-DK en-FI en-IE en-KE en-NG en-NL en-SE en-ZA"),
 ];
 
-/// The language of each locale without its region. Most texts of a regional locale come from there, so a
-/// page needs it dozens of times.
+/// The base language of each locale, without its region. It is cached because most texts of a regional
+/// locale come from the base language, so a page looks it up dozens of times.
 static BASES: LazyLock<Vec<Locale>> = LazyLock::new(|| {
     let base = |it: Locale| it.tag().split_once('-').and_then(|(base, _)| Locale::from_tag(base));
     Locale::all().map(|it| base(it).unwrap_or(it)).collect()

@@ -18,26 +18,26 @@ pub enum DateError {
     /// It has no year, month and day.
     #[error("this is not a date; write year, month and day, for example 2027-03-01")]
     Invalid,
-    /// Such as `2027-02-29`.
+    /// The day does not exist in the calendar, as in `2027-02-29`.
     #[error("no such day exists from 1970 to 9999; write a date such as 2027-03-01")]
     NoSuchDay,
-    /// Such as `01/02/2027`.
+    /// The order of day and month is ambiguous, as in `01/02/2027`.
     #[error(
         "the date is ambiguous: it can be read in two ways; write {year}-{second:02}-{first:02} or \
          {year}-{first:02}-{second:02}"
     )]
     Ambiguous {
-        /// The day or the month.
+        /// The first number of the ambiguous date, which may be the day or the month.
         first: u16,
-        /// The month or the day.
+        /// The second number of the ambiguous date, which may be the month or the day.
         second: u16,
         /// The year.
         year: u16,
     },
-    /// Such as `27/03/01`, where the year may be first or last.
+    /// The year has two digits, so it may be first or last, as in `27/03/01`.
     #[error("the year needs four digits; write a date such as 2027-03-01")]
     ShortYear,
-    /// Such as `46447`.
+    /// The text is a spreadsheet's serial number for a day, such as `46447`.
     #[error("this looks like a spreadsheet's number for a day; format the column as a date")]
     Serial,
     /// A time other than midnight, which may be on another day in another zone.
@@ -79,7 +79,7 @@ pub fn read(text: &str) -> Result<Date, DateError> {
         (&([year, day] | [day, year]), Some(month)) if year.len() == 4 => {
             (value(year)?, month, value(day)?)
         }
-        // Excel's `1-Mar-27`.
+        // A day, a month's name and a two-digit year, as Excel writes them: `1-Mar-27`.
         (&[day, year], Some(month)) if year.len() == 2 => (2000 + value(year)?, month, value(day)?),
         _ => return Err(DateError::Invalid),
     };

@@ -2,8 +2,8 @@
 
 use crate::{blank, number};
 
-/// Words and marks in lower case. Excel shows `TRUE` and `FALSE` in its own language, and saves
-/// them that way.
+/// The words and marks that mean yes, in lower case. Several languages are included because Excel saves
+/// `TRUE` and `FALSE` in its own language.
 const YES: &str = "true t yes y on 예 네 참 있음 사용 가능 はい 是 ja oui si sí sì sim tak да wahr vrai \
                    verdadero verdadeiro vero waar sant sand sann tosi prawda pravda igaz doğru \
                    kyllä evet igen истина ✓ ✔ ☑ ✅";
@@ -16,8 +16,8 @@ const CROSSES: &str = "x × ✕ ✖ ✗ ✘";
 /// Why a text is neither yes nor no.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum FlagError {
-    /// An `X`, which means no beside an `O`, as in Korea, and yes where it ticks a box. A caller that
-    /// has seen a circle ([`is_circle`]) may take it for no.
+    /// An `X`, which is ambiguous: it means no where `O` means yes, as in Korea, and yes where it ticks
+    /// a box. A caller that has seen a circle ([`is_circle`]) may take it for no.
     #[error("X can be read in two ways, as a tick or as no; write true or false")]
     Cross,
     /// Anything else, including an empty text.

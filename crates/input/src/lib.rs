@@ -1,8 +1,8 @@
-//! Readers of what people type and save, one for each type of value. The API, the command line, forms
-//! and files share them.
+//! Parsers for the values that people type and save, one for each type of value. The API, the command
+//! line, forms and file imports share them.
 //!
-//! A reader gives one result for every way of writing a value. Where a text has two meanings, it
-//! refuses, and its error names the cause. No input makes one panic.
+//! A parser gives the same result for every way of writing a value. It refuses an ambiguous text, with
+//! an error that names the cause. No input makes a parser panic.
 pub mod blank;
 pub mod code;
 pub mod date;

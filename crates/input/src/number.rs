@@ -6,7 +6,8 @@ use crate::{blank, numeral};
 
 pub use crate::numeral::NumberError;
 
-/// Words for single units. Those for boxes or dozens would change the number.
+/// The words for "piece" that may accompany a count. Words for boxes or dozens are left out, because
+/// they would change the number.
 const PIECES: [&str; 12] =
     ["", "ea", "pc", "pcs", "piece", "pieces", "unit", "units", "stk", "개", "個", "个"];
 
@@ -45,8 +46,8 @@ pub fn count(text: &str) -> Result<u64, CountError> {
     count_in(text, None)
 }
 
-/// Returns the decimal separator that the way a number is written proves, if it proves one. `12,5`, `0,000`
-/// and `1.000.000` prove a comma, and `5.000` proves nothing.
+/// Returns the decimal separator that a number's notation implies, if that is unambiguous. `12,5`,
+/// `0,000` and `1.000.000` imply a comma, and `5.000` gives `None`.
 pub fn decimal_mark(text: &str) -> Option<char> {
     let text = blank::fold(text);
     let (_, numeral, _) = numeral::split(&text).ok()?;

@@ -13,7 +13,7 @@ pub enum NumberError {
     /// No digits, or something else among them.
     #[error("this is not a number")]
     Invalid,
-    /// Such as `1,29,9.00`.
+    /// The separators are misplaced, as in `1,29,9.00`.
     #[error("the separators do not group thousands")]
     Separators,
     /// A dash alone, which is how Excel's accounting format shows zero.
@@ -54,7 +54,7 @@ pub(crate) fn split(text: &str) -> Result<(&str, Numeral, &str), NumberError> {
     let (before, rest) = text.split_at(start);
     let body = rest.trim_end_matches(|c: char| !c.is_ascii_digit() && !is_unit(c));
     let after = &rest[body.len()..];
-    // `12,-` has no decimals.
+    // Drop a dash that stands for "no decimals", as in `12,-`.
     let after_dash = after.strip_prefix([',', '.', ':']).filter(|it| it.starts_with('-'));
     let after = after_dash.map_or(after, |it| it.trim_start_matches('-'));
     refuse_other_numbers(before, body, after)?;

@@ -6,15 +6,16 @@
 use crate::blank;
 use crate::code::{is_digits, is_shortened, unwrapped};
 
-/// Local numbers of Andorra and Greenland have six digits.
+/// The fewest digits in a phone number. Local numbers of Andorra and Greenland have six.
 const DIGITS_MIN: usize = 6;
 /// The most that an international number has (ITU-T E.164).
 const DIGITS_MAX: usize = 15;
-/// The length of a stored number, without its extension.
+/// The minimum length of a stored number in characters, without its extension.
 const CHARS_MIN: usize = 8;
 const CHARS_MAX: usize = 20;
 const EXTENSION_DIGITS_MAX: usize = 8;
-/// A slash follows a country or area code. A later one starts a second number, as in `123-4567/8`.
+/// The most digits before a slash that follows a country or area code. A later slash starts a second
+/// number, as in `123-4567/8`.
 const DIGITS_BEFORE_SLASH_MAX: usize = 7;
 
 const LABELS: [&str; 4] = ["tel://", "tel:", "tel.", "tel"];
@@ -31,7 +32,7 @@ pub enum PhoneError {
     /// Longer than any number.
     #[error("has more than 15 digits: write one phone number")]
     TooLong,
-    /// `8.21E+11` or `1012345678.0`.
+    /// A spreadsheet has reformatted the number, as in `8.21E+11` or `1012345678.0`.
     #[error("a spreadsheet has changed this number: format the column as text and type it again")]
     Shortened,
     /// Has letters or other signs.

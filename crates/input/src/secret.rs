@@ -12,9 +12,10 @@ use zeroize::Zeroizing;
 use crate::blank;
 use crate::text::{self, END_OF_FILE, TextError};
 
-/// Larger than any real key file.
+/// The size limit for a file of secrets, which is larger than any real key file.
 pub const BYTES_MAX: usize = 1 << 20;
-/// Many times the size of an operating system's bundle of trusted certificates.
+/// The size limit for a PEM file: many times the size of an operating system's bundle of trusted
+/// certificates.
 const PEM_BYTES_MAX: usize = 16 << 20;
 const QUOTES: &str = "\"'`\u{2018}\u{2019}\u{201c}\u{201d}\u{201e}\u{ab}\u{bb}";
 
@@ -49,7 +50,8 @@ pub enum SecretError {
 
 /// Reads all bytes of a source. Fails if there are more than `bytes_max`.
 pub fn read(source: impl Read, bytes_max: usize) -> io::Result<Bytes> {
-    // A buffer that grew would leave copies behind; only bundles of certificates outgrow this one.
+    // Allocate up front, because a reallocation would leave copies of the secret in memory. Only
+    // certificate bundles outgrow this capacity.
     let mut bytes = Zeroizing::new(Vec::with_capacity(bytes_max.min(64 << 10) + 1));
     source.take((bytes_max as u64).saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() > bytes_max { Err(text::too_large(bytes_max)) } else { Ok(bytes) }
@@ -74,8 +76,8 @@ pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
     Ok(pem(&text))
 }
 
-/// Removes empty lines from PEM text, and blanks and byte order marks around each line. A parser
-/// would skip a certificate that has one before its first line.
+/// Removes empty lines from PEM text, and blanks and byte order marks around each line. A parser would
+/// skip a certificate whose first line starts with such a character.
 pub fn pem(text: &str) -> Zeroizing<String> {
     let mut tidy = Zeroizing::new(String::with_capacity(text.len() + 1));
     for line in lines(text).filter(|line| !line.is_empty()) {

@@ -15,11 +15,11 @@ use crate::duration::{self, DurationError, split};
 /// A time as it was written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Time {
-    /// With an offset.
+    /// A date and time with a UTC offset.
     Instant(Millis),
-    /// Without one.
+    /// A date and time without a UTC offset.
     Local(DateTime),
-    /// Without a time of day.
+    /// A date without a time of day.
     Day(Date),
     /// Milliseconds after now, or before.
     FromNow(i64),

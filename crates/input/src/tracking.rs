@@ -1,6 +1,8 @@
-//! Tracking numbers: unwrapped if a spreadsheet has wrapped them, and refused if it has destroyed them.
+//! Parses parcel tracking numbers. A spreadsheet's quoting is removed, and numbers that a spreadsheet
+//! has rounded or shortened are refused.
 //!
-//! Carriers have no common format, so any line with a digit is taken, with its case and its spaces.
+//! Carriers have no common format, so any single line with a digit is accepted, and keeps its case and
+//! its spaces.
 
 use firstcome_domain::value::{TRACKING_CHARS_MAX, clean_text};
 
@@ -10,9 +12,10 @@ use crate::date::{self, DateError};
 
 /// A spreadsheet keeps this many digits of a number, and writes zeros for the rest.
 const EXACT_DIGITS: usize = 15;
-/// One real number in 10,000 ends in this many zeros.
+/// A long number that ends in this many zeros was probably rounded by a spreadsheet. Only one real
+/// number in 10,000 ends that way.
 const SUSPECT_ZEROS: usize = 4;
-/// With words around it, a number needs this many digits.
+/// A text with words needs this many digits to count as a tracking number and not as a remark.
 const DIGITS_MIN: usize = 6;
 /// What locales write between thousands, except spaces, which people also write.
 const SEPARATORS: [char; 3] = [',', '.', '\''];
@@ -23,7 +26,7 @@ pub enum TrackingError {
     /// Nothing but blanks.
     #[error("must not be empty")]
     Empty,
-    /// `6.821E+11`.
+    /// A spreadsheet has shortened the number to scientific notation, as in `6.821E+11`.
     #[error(
         "the spreadsheet has shortened the number: format the column as text, and enter the \
          number again"
@@ -83,7 +86,7 @@ pub fn read(text: &str) -> Result<String, TrackingError> {
     }
     let number = clean_text(&number, TRACKING_CHARS_MAX, false).ok_or(TrackingError::Invalid)?;
     let is_error = number.starts_with('#') && number.ends_with(['!', '?']);
-    // A lookup of an empty cell gives 0.
+    // Refuse `0` too, which is what a spreadsheet's lookup formula gives for an empty cell.
     if is_error || number == "0" || !number.contains(|c: char| c.is_ascii_digit()) {
         return Err(TrackingError::NotANumber(number));
     }

@@ -93,7 +93,8 @@ impl Response {
     /// Checks whether a retry is pointless: the response is neither a server error nor a rate
     /// limit.
     fn is_definite(&self) -> bool {
-        // `code_too_soon` means that an earlier attempt has sent the code.
+        // `code_too_soon` needs no retry, because it means that an earlier attempt has already sent the
+        // code.
         self.status < 500 && (self.status != 429 || self.label == "429 code_too_soon")
     }
 }

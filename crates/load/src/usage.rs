@@ -1,4 +1,4 @@
-//! The CPU time and memory of other processes. Only Linux tells them.
+//! Reads the CPU time and memory use of other processes. This works only on Linux.
 
 use std::fs::read_to_string;
 use std::time::Duration;
@@ -9,7 +9,7 @@ const TICK: Duration = Duration::from_millis(10);
 /// Returns the CPU time that a running process has used so far, in the kernel too.
 pub(crate) fn cpu_time(process: u32) -> Option<Duration> {
     let stat = read_to_string(format!("/proc/{process}/stat")).ok()?;
-    // The program's name comes first, and may contain anything.
+    // Skip past the last `)`, because the program's name before it may contain spaces and parentheses.
     let mut fields = stat.rsplit_once(") ")?.1.split(' ').skip(11);
     let user: u32 = fields.next()?.parse().ok()?;
     let system: u32 = fields.next()?.parse().ok()?;

@@ -18,7 +18,8 @@ const SECTIONS: [(&str, &[&str]); 5] = [
     ("Reference", &["reference", "limits", "CHANGELOG"]),
 ];
 
-/// All pages, in the order in which the first page links to them. The others follow by title.
+/// All pages of the manual, in the order in which its front page links to them. Pages that it does not
+/// link to come last, sorted by title.
 static PAGES: LazyLock<Vec<&File>> = LazyLock::new(|| {
     let first = File::find("").expect("docs/README.md is embedded");
     let linked = links(first.markdown().unwrap_or_default()).filter_map(|link| first.follow(&link));

@@ -45,7 +45,8 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
 /// A heading of a page.
 #[derive(Debug)]
 pub struct Heading {
-    /// What a link to it has after `#`. A repeated anchor gets a number, as in `limits-1`.
+    /// The URL fragment that links to this heading, without the `#`. A repeated anchor gets a number, as
+    /// in `limits-1`.
     pub anchor: String,
     /// Its text, without markup.
     pub text: String,

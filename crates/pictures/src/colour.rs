@@ -27,7 +27,8 @@ pub(crate) fn to_srgb(
     let embedded = embedded.and_then(|bytes| ColorProfile::new_from_slice(bytes).ok());
     let is_cmyk = format == ImageFormat::Jpeg && has_four_components(file);
     let profile = match embedded {
-        // The decoder converts CMYK to RGB by a formula, and not by the profile.
+        // Refuse a CMYK profile: the decoder ignores it and converts to RGB by a fixed formula, so the
+        // colours would be wrong.
         Some(it) if it.color_space == DataColorSpace::Cmyk && is_cmyk => {
             return Err(Error::Colours);
         }

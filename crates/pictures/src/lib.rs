@@ -1,6 +1,7 @@
-//! Makes the smaller sizes of a picture: upright, in sRGB, with its transparency and without its metadata.
+//! Creates resized copies of a picture: upright, in sRGB, with its transparency and without its
+//! metadata.
 //!
-//! [`make_sizes`] takes up to seconds of a core, so call it on a thread of its own.
+//! [`make_sizes`] can take seconds of CPU time, so call it on a dedicated thread.
 
 mod colour;
 mod encode;
@@ -18,7 +19,7 @@ use firstcome_domain::image::sizes::Size;
 use crate::memory::{DECODING_MIB_MAX, SIDE_MAX};
 use crate::source::Source;
 
-/// The limits of one size.
+/// The maximum dimensions and file size of one resized copy.
 struct Target {
     size: Size,
     longer_side: u32,
@@ -35,14 +36,14 @@ const TARGETS: [Target; 3] = [
     Target { size: Size::Thumbnail, longer_side: 320, shorter_side: 160, bytes: 3_500 },
 ];
 
-/// How often a picture is scaled down further, if no quality fits the limit on bytes.
+/// How many more times a picture may be scaled down if it exceeds the byte limit at every quality.
 const SHRINKS_MAX: usize = 6;
 
 thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The file of one size.
+/// One resized copy of a picture, encoded as a file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ResizedFile {
     /// Which size it is.
@@ -68,7 +69,8 @@ pub enum Error {
     /// The picture is animated, and a resized version would show only the first frame.
     #[error("it is animated")]
     Animated,
-    /// A size would have other colours than browsers show for the picture.
+    /// The picture's colours cannot be converted to sRGB, so a resized copy would look different from
+    /// the original in a browser.
     #[error("its colour profile cannot be converted to sRGB")]
     Colours,
     /// A library has refused the picture.

@@ -38,7 +38,8 @@ pub(crate) fn open(file: &[u8], format: ImageFormat) -> Result<impl ImageDecoder
     let colour = decoder.color_type();
     let working_bytes = match format {
         ImageFormat::Jpeg => pixels * jpeg_coefficient_bits(file).unwrap_or(0) / 8,
-        // The decoder has planes of its own, and an alpha plane is a lossless picture inside the file.
+        // The WebP decoder allocates its own pixel planes, and needs more for alpha, which the file
+        // stores as a separate lossless picture.
         ImageFormat::WebP => pixels * if colour.has_alpha() { 7 } else { 4 },
         // Other colour types with alpha are copied to RGBA8 before they are scaled.
         _ if colour.has_alpha() && colour != ColorType::Rgba8 => pixels * 4,

@@ -13,10 +13,11 @@ use moxcms::{Layout, Transform8BitExecutor};
 use crate::encode::OPAQUE_FROM;
 use crate::{Error, Target, colour, memory};
 
-/// A file with more pixels stands in for no size, however few bytes it has: a phone would have to decode them.
+/// The most pixels that an original may have to be served in place of a resized copy. However small its
+/// file is, a phone would have to decode every pixel.
 const USABLE_PIXELS_MAX: u64 = 10_000_000;
 
-/// A decoded picture, upright and no larger than the largest size.
+/// A decoded picture, turned upright and scaled down to fit the dimensions of the largest resized copy.
 pub(crate) struct Source {
     /// RGB, or RGBA with premultiplied alpha, so that scaling cannot reveal the colours of invisible pixels.
     pixels: DynamicImage,
@@ -24,7 +25,8 @@ pub(crate) struct Source {
     to_srgb: Option<Arc<Transform8BitExecutor>>,
     /// Whether the file is a PNG, which is often a drawing that JPEG would blur.
     pub(crate) is_lossless: bool,
-    /// Whether the file can stand in for a size. Browsers ignore the orientation of a WebP file.
+    /// Whether the original file may be served in place of a resized copy. It may not if it has too many
+    /// pixels, or is a WebP that must be turned or flipped, which browsers do not do.
     pub(crate) is_original_usable: bool,
 }
 
@@ -119,7 +121,8 @@ fn scale(picture: &DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
     let reduced = is_far_larger.then(|| picture.thumbnail_exact(2 * width, 2 * height));
     let scaled =
         reduced.as_ref().unwrap_or(picture).resize_exact(width, height, FilterType::CatmullRom);
-    // Scaling has just freed a buffer of several times the picture's size.
+    // Scaling has just freed a buffer of several times the picture's size, so let the allocator return
+    // that memory to the system.
     firstcome_allocator::purge_after(picture.as_bytes().len());
     scaled
 }

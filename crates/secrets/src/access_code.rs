@@ -1,7 +1,7 @@
-//! Access codes as people see them: 16 characters in groups of four, which makes 80 bits.
+//! The text form of access codes: 16 characters in groups of four, which makes 80 bits.
 //!
-//! The codes of a request are derived from its batch and a cluster key. So a node can return them
-//! again when the request is repeated, while the log and the rows hold only keyed hashes.
+//! The codes are derived from the id of their batch and a cluster key. A node can therefore return the
+//! same codes when a request is retried, while the log and the rows hold only keyed hashes.
 
 use firstcome_domain::kernel::identity::Digest;
 

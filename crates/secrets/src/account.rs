@@ -1,4 +1,4 @@
-//! Accounts of users, opened and sealed on the node that takes a request.
+//! Encrypts and decrypts user accounts, on the node that handles the request.
 
 use std::sync::Arc;
 

@@ -18,8 +18,9 @@ pub fn seal(key: &DataKey, text: &str) -> Result<BuyerText, SealError> {
     Ok(BuyerText::Sealed(STANDARD_NO_PAD.encode(key.seal_text(text)?.0)))
 }
 
-/// Returns what is stored in place of a text about an erased buyer: a hash under a key of the cluster.
-/// Nobody can open it, but a repeated reference is still found.
+/// Returns the value to store in place of a free text about an erased buyer: a hash keyed with a cluster
+/// key. The text cannot be recovered, but equal texts give equal hashes, so a duplicate reference is
+/// still detected.
 pub fn unreadable(mut key: Mac, buyer: UserId, text: &str) -> BuyerText {
     for part in
         [b"text about an erased buyer".as_slice(), &buyer.get().to_be_bytes(), text.as_bytes()]
@@ -36,15 +37,16 @@ pub struct TextReader {
 }
 
 impl TextReader {
-    /// Reads the buyer's key. If that cannot be opened, their sealed texts are left out.
+    /// Creates a reader with the buyer's data key. If that key cannot be decrypted, the reader omits the
+    /// buyer's encrypted texts.
     pub fn of(rows: &dyn RowSource, keys: &Keys, buyer: UserId) -> Self {
         let user = rows.get::<User>(buyer);
         let is_erased = user.as_ref().is_some_and(|user| user.status == UserStatus::Erased);
         Self { key: DataKey::of(keys, user.as_deref()).unwrap_or_default(), is_erased }
     }
 
-    /// Returns a text as it was typed, unless its buyer is erased. That also hides the unsealed texts
-    /// that are left in the order archive.
+    /// Returns the plaintext of `text`, or `None` if its buyer is erased. That also hides the
+    /// unencrypted texts about erased buyers that remain in the order archive.
     pub fn open(&self, text: &BuyerText) -> Option<String> {
         match text {
             _ if self.is_erased => None,
@@ -57,8 +59,8 @@ impl TextReader {
     }
 }
 
-/// Returns an order with its texts as they were typed, or without them if its buyer is erased. Whatever
-/// shows an order passes it through this.
+/// Returns an order with its free texts decrypted, or without them if its buyer is erased. All code that
+/// displays an order calls this first.
 pub fn opened<'o>(rows: &dyn RowSource, keys: &Keys, order: &'o Order) -> Cow<'o, Order> {
     if !order.may_have_texts() {
         return Cow::Borrowed(order);

@@ -135,7 +135,7 @@ fn unwrapped(typed: &str) -> Option<&str> {
         text = blank::trim(inside);
     }
     match text.split_once(':') {
-        // A link may have escapes, and further recipients.
+        // Reject a `mailto:` link that has percent escapes, or further recipients in its query.
         Some((scheme, rest)) if scheme.eq_ignore_ascii_case("mailto") => {
             let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
             (!address.contains('%') && !query.contains('@')).then_some(address)

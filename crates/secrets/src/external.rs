@@ -15,7 +15,7 @@ const USER_ID_LABEL: &[u8] = b"firstcome.external.v1";
 /// What the hash of an identity claim begins with.
 const CLAIM_LABEL: &[u8] = b"firstcome.claim.v1";
 
-/// A user of a shop's own issuer.
+/// A user who logs in through the seller's own login system, an external token issuer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct External {
     /// Derived from issuer and subject.
@@ -26,7 +26,8 @@ pub struct External {
     pub claim: Option<IdentityClaim>,
 }
 
-/// The value of an issuer's `identity_claim`, hashed without a key: for memory only.
+/// An unkeyed hash of the token claim that an issuer's `identity_claim` setting names. Keep it in memory
+/// only, and never store it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct IdentityClaim([u8; 16]);
 
@@ -48,7 +49,8 @@ impl IdentityClaim {
     }
 }
 
-/// The name of a shop's own user at its token issuer. Stored sealed.
+/// The issuer and subject that identify a user of the seller's own login system. They are stored
+/// encrypted.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExternalName {
     /// The `iss` of their tokens.

@@ -22,29 +22,31 @@ pub struct FairnessKeys {
 /// What a cluster signs about a draw.
 #[derive(Clone, Debug)]
 pub enum Statement {
-    /// This leaf has this index in the draw list of a waitlist.
+    /// States that an entry's hash (`leaf`) is at position `index` in a waitlist's draw list.
     Entry {
         /// The sale of the waitlist.
         sale: SaleId,
-        /// The index.
+        /// The entry's position in the draw list.
         index: u32,
-        /// The leaf.
+        /// The entry's hash.
         leaf: Hash,
     },
     /// The draw list of a waitlist is frozen, and this randomness will decide its order.
     Root {
         /// The sale of the waitlist.
         sale: SaleId,
-        /// How many leaves it has.
+        /// The number of entries in the draw list.
         entries: u32,
-        /// Their hash.
+        /// The hash of the whole draw list.
         root: Hash,
-        /// The round of the beacon; 0 without one.
+        /// The round of the public randomness beacon that decides the order, or 0 if the draw uses no
+        /// beacon.
         round: u64,
-        /// The hash of the local secret; zeros with a beacon.
+        /// The hash of the cluster's secret for this draw, or all zeros if the draw uses a public
+        /// randomness beacon instead.
         commitment: Hash,
     },
-    /// The report of the draw with this list.
+    /// The report of a draw's outcome. `root` identifies the draw by the hash of its list.
     Outcome {
         /// The hash of the list.
         root: Hash,

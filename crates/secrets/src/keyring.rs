@@ -26,7 +26,7 @@ const APPLY_MAX: Duration = Duration::from_secs(2);
 /// How often a node compares its file with the keyring.
 const COMPARE_PERIOD: Duration = Duration::from_millis(500);
 
-/// How often it compares them while the keyring is still unknown.
+/// How often a node compares its key file with the keyring while it does not know the keyring yet.
 const COMPARE_PERIOD_FIRST: Duration = Duration::from_millis(50);
 
 /// The master key of this node is not the one that its cluster uses.
@@ -36,7 +36,7 @@ pub struct KeyMismatch {
     has: Vec<u32>,
     /// The versions that the cluster uses and this node lacks.
     lacks: Vec<u32>,
-    /// The versions under which this node has another key.
+    /// The version numbers for which this node's key differs from the cluster's.
     differ: Vec<u32>,
 }
 
@@ -72,7 +72,7 @@ pub enum KeyringError {
     /// This node has not applied a keyring yet.
     #[error("the keyring of the cluster is not known here yet")]
     Unknown,
-    /// A first keyring cannot be made here.
+    /// This node failed to generate the keys for a new cluster's keyring.
     #[error("cannot make the keys of a new cluster")]
     Creation,
     /// The node cannot read or propose.
@@ -84,7 +84,7 @@ pub enum KeyringError {
 pub struct KeyLoader {
     node: Node,
     keys: Arc<Keys>,
-    /// Held by the one request that asks for a first keyring.
+    /// Ensures that only one request at a time proposes creating the keyring.
     creating: Mutex<()>,
 }
 
@@ -132,7 +132,8 @@ impl KeyLoader {
         }
         let Some(first) = self.first() else { return Err(KeyringError::Creation) };
         let reply = self.propose(Action::KeyringCreate(first)).await.map_err(|failure| {
-            // Even if the keyring's outcome is unknown, the caller's own request was not executed.
+            // Do not pass on `OutcomeUnknown`: only the keyring proposal is in doubt, and the caller's
+            // own request was certainly not executed.
             match failure.reason {
                 FailureReason::OutcomeUnknown => KeyringError::Unknown,
                 _ => failure.into(),
@@ -151,13 +152,14 @@ impl KeyLoader {
         let mut told = None;
         loop {
             let period = match self.follow() {
-                // After downtime, a node's rows may lag behind a rotation that its key file already
-                // has.
+                // After downtime, this node's stored keyring may predate a rotation that its key file
+                // already reflects. So catch up with the cluster before reporting a mismatch.
                 Err(KeyringError::Mismatch(mismatch)) => match self.node.linearize().await {
                     Ok(_) if matches!(self.follow(), Err(KeyringError::Mismatch(_))) => {
                         return mismatch;
                     }
-                    // Peers with another key never answer, so the read cannot succeed.
+                    // Peers with a different master key never respond, so the linearizable read cannot
+                    // succeed and the mismatch is final.
                     Err(_) if self.node.peers_have_other_key() => return mismatch,
                     Ok(_) | Err(_) => COMPARE_PERIOD_FIRST,
                 },

@@ -18,9 +18,10 @@ use crate::typed_code::{normalize, spell};
 
 /// 160 bits, as RFC 4226 recommends.
 const SECRET_BYTES: usize = 20;
-/// Keeps the QR code small enough to scan from a screen.
+/// The most characters of the issuer name in a TOTP URI, which keeps the QR code small enough to scan
+/// from a screen.
 const ISSUER_CHARS_MAX: usize = 40;
-/// 60 bits.
+/// The length of a recovery code: 12 characters, or 60 bits.
 const RECOVERY_CHARS: usize = 12;
 
 /// The secret that the cluster shares with an authenticator app.

@@ -1,4 +1,5 @@
-//! The application hooks that Raft calls: what is refused early, and what the leader does by itself.
+//! The application hooks that Raft calls. They decide which commands are refused without a log entry,
+//! and which commands the leader proposes on its own.
 
 use firstcome_domain::audit::{self, AuditEntry};
 use firstcome_domain::command::{
@@ -19,7 +20,7 @@ use firstcome_storage::query::ReadView;
 
 use crate::backup::keeps_history;
 
-/// The application of every node of a shop.
+/// The shop's implementation of the application hooks that Raft calls on every node.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Shop;
 

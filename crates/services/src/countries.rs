@@ -1,5 +1,5 @@
-//! The leader fills in the countries of addresses that were sealed at feature level 1. Rules need them
-//! for the shipping fee, and cannot open an address.
+//! The leader fills in the countries of addresses that were encrypted at feature level 1. The domain
+//! rules need the country for the shipping fee, and cannot decrypt an address.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::address::row::{Address, AddressesWithoutCountry};
@@ -27,7 +27,8 @@ impl LeaderJob for FillCountries {
 
     async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
         let Self(keyring) = self;
-        // Another node may have rotated the key that these addresses need.
+        // Reload the keyring first, because another node may have rotated the key that decrypts these
+        // addresses.
         if !node.level().has(Feature::ShopProfile) || keyring.follow().is_err() {
             return Ok(Progress::Idle);
         }

@@ -1,8 +1,9 @@
-//! The leader proposes the randomness of each frozen draw: the cluster's secret, or a beacon round.
+//! The leader proposes the randomness for each draw whose entry list is frozen: the cluster's secret, or
+//! a round of a public beacon.
 //!
-//! A sale is taken up only once its freeze is committed, so the secret never enters the log while the
+//! It starts on a sale only once the freeze is committed, so the secret never enters the log while the
 //! list can change. Each sale has its own task, and waits for no other. The randomness of a sale is
-//! fixed in advance, so a second leader can only propose the same again.
+//! fixed in advance, so a second leader can only propose the same value again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,7 +34,7 @@ const RETRY_MAX: Duration = Duration::from_secs(30);
 /// A draw that is this late raises an alarm: more than three rounds of quicknet.
 const ALARM_AFTER_MS: i64 = 10_000;
 
-/// Draws sales while its node leads.
+/// The worker that supplies draws with their randomness while its node is the leader.
 pub struct DrawWorker {
     node: Node,
     keyring: KeyLoader,
@@ -47,7 +48,7 @@ impl std::fmt::Debug for DrawWorker {
     }
 }
 
-/// A whole sale that waits for its randomness.
+/// A sale whose draw is waiting for its randomness. For a sale with variants, this is the parent sale.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Awaited {
     /// When the randomness becomes available.
@@ -64,7 +65,8 @@ impl DrawWorker {
         Self { node, keyring, beacon, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before it draws.
+    /// Makes this worker wait at `gate` before each draw, until the backup bucket has the draw's frozen
+    /// entry list.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }

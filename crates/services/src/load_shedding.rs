@@ -20,26 +20,28 @@ use prometheus_client::registry::Registry;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
-/// How often the queue is measured.
+/// How often the delay of the runtime's task queue is measured.
 const PERIOD: Duration = Duration::from_millis(10);
 /// The measuring period while a node has no requests.
 const IDLE: Duration = Duration::from_secs(10);
 /// A thread that fires a timer this late is behind; the timer itself is exact to a millisecond.
 const LATE: Duration = Duration::from_millis(3);
-/// Fewer requests than this per period (2 000 a second) are not a flood: the delay then has another
-/// cause.
+/// The number of requests per measuring period (2 000 a second) above which traffic counts as a flood.
+/// With fewer, a scheduling delay has another cause.
 const FLOOD: u32 = 20;
-/// A queue longer than this is a flood too. Expensive requests are too slow to reach [`FLOOD`].
+/// More requests than this in one measuring period count as a flood, however long the period took.
+/// Expensive requests are served too slowly to reach the rate of [`FLOOD`].
 const QUEUE_LONG: u32 = 100;
-/// How fast the share of refused watchers changes, in thousandths: it rises by `RISE` for each
-/// millisecond that the timer is late, and falls by `FALL` in each period without a flood.
+/// How fast the share of refused low-priority reads changes, in thousandths. It rises by `RISE` for each
+/// millisecond that the measuring timer is late, and falls by `FALL` in each period without a flood.
 const RISE: u32 = 30;
 const FALL: u32 = 10;
 const REFUSED_MAX: u32 = 950;
 const HELD_BACK: Duration = Duration::from_secs(1);
 /// For how many periods lower-priority requests yield after a higher-priority request.
 const GIVE_WAY_PERIODS: u32 = 100;
-/// Purchases that start in one round of the scheduler: about 5 ms of buy forms.
+/// How many queued purchases may start in one round of the scheduler. Handling that many order forms
+/// takes about 5 ms.
 const PURCHASES_PER_ROUND: usize = 16;
 const WATCHERS_PER_ROUND: usize = 2;
 
@@ -62,8 +64,9 @@ impl<const WIDTH: usize> Lane<WIDTH> {
     /// request starves.
     async fn pass(&self) {
         let permit = tokio::time::timeout(HELD_BACK, Arc::clone(&self.0).acquire_owned()).await;
-        // A yield ends once the ready tasks have run and the sockets were polled. The caller cannot
-        // yield itself: tokio resumes yielded tasks in reverse order.
+        // Release the permit after one scheduler round: a yield ends once the ready tasks have run and
+        // the sockets were polled. A separate task yields, because tokio resumes yielded tasks in
+        // reverse order, which would reorder the callers.
         tokio::spawn(async move {
             tokio::task::yield_now().await;
             drop(permit);
@@ -71,17 +74,20 @@ impl<const WIDTH: usize> Lane<WIDTH> {
     }
 }
 
-/// Tracks the request rate, and how many of a thousand watchers are refused.
+/// Tracks the request rate, and the share of low-priority reads that is refused under load, in
+/// thousandths.
 #[derive(Debug, Default)]
 pub struct LoadShedder {
     requests: AtomicU32,
     refused: AtomicU32,
-    /// What is left of [`GIVE_WAY_PERIODS`], for watchers and for purchases.
+    /// For how many more measuring periods low-priority reads, and in the next field purchases, yield to
+    /// requests of higher priority. Both count down from [`GIVE_WAY_PERIODS`].
     gives_way: AtomicU32,
     purchases_give_way: AtomicU32,
     purchases: Lane<PURCHASES_PER_ROUND>,
     watchers: Lane<WATCHERS_PER_ROUND>,
-    /// The longest wait of a purchase in this period. The timer does not see their lane.
+    /// The longest time that a purchase waited in its queue during this measuring period. It is tracked
+    /// separately, because that wait does not delay the measuring timer.
     waited_ms: AtomicU32,
     /// Notified by the first request of each period.
     asked: Notify,

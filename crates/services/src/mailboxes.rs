@@ -1,8 +1,9 @@
-//! The leader fills in the mailbox hash of accounts that were made at feature level 1.
-//! Rules need it for `limit_by`, and cannot open an e-mail address.
+//! The leader fills in the mailbox hash (one hash for all aliases of an inbox) of accounts that were
+//! created at feature level 1. The domain rules need it for `limit_by`, and cannot decrypt an e-mail
+//! address.
 //!
-//! An account that does not open is skipped and tried again in the next round, because its key may
-//! be missing on this node alone.
+//! An account that cannot be decrypted is skipped and tried again in the next pass, because its key may
+//! be missing only on this node.
 
 use firstcome_domain::command::MailboxesFill;
 use firstcome_domain::user::row::{User, UsersWithoutMailbox};
@@ -39,7 +40,8 @@ impl LeaderJob for FillMailboxes {
 
     async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
         let from = self.next.take().unwrap_or(FIRST);
-        // Another node may have rotated the key that these accounts need.
+        // Reload the keyring first, because another node may have rotated the key that decrypts these
+        // accounts.
         if !node.level().has(Feature::Admission) || self.keyring.follow().is_err() {
             return Ok(Progress::Idle);
         }

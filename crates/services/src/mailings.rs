@@ -1,4 +1,5 @@
-//! The leader moves the cursors of mailings, each in turn. The rules say how far a step goes.
+//! The leader advances the bulk mailings in turn, each by one batch of recipients. The domain rules
+//! decide the size of a batch.
 
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 /// How often the leader looks for a step to take.
 const PERIOD: Duration = Duration::from_millis(100);
-/// The pause after a step that queued no mail, and after each mail. A mail costs more than a
+/// The pause after a batch that queued no mail, and the pause per queued mail. A mail costs more than a
 /// purchase, so a fast relay must not let a mailing starve purchases.
 const PAUSE: Duration = Duration::from_millis(10);
 pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
@@ -61,8 +62,8 @@ fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     ids.retain(|id| {
         rows.get::<Mailing>(*id).is_some_and(|it| !not_drawn::is_waiting(rows, &it, now))
     });
-    // Waits until there is room for a full step: one step per sent mail would double the log
-    // entries.
+    // Wait until the outbox has room for a full batch. Queuing one mail for each one sent would double
+    // the number of log entries.
     let is_full =
         || walk::room(rows, now, None) < walk::STEP_MAX || walk::room(rows, now, per_day) == 0;
     if !ids.is_empty() && is_full() {

@@ -20,7 +20,8 @@ use crate::leader_job::{JobError, LeaderJob, Progress, propose};
 /// Rows per read, so that requests are served between reads.
 const SCAN_STEP: usize = 100;
 
-/// Moves old orders to archive files, one file at a time, unless a restore awaits its operator.
+/// Moves old orders to archive files, one file at a time. Does nothing while the shop is on hold after a
+/// restore.
 #[derive(Default)]
 pub(crate) struct ArchiveOrders {
     search: Search,

@@ -1,8 +1,10 @@
-//! A lone node looks for a running original at the shop's public name, before it leads.
+//! Clone detection: before the node of a one-node cluster leads, it checks whether the original shop is
+//! still running at the shop's public DNS name.
 //!
 //! A firewall may hide the original's peer port from a clone, but not the port that buyers use. The node
-//! asks each address of the name for a proof that it serves this very history of the shop. The node
-//! itself does not serve yet, so any valid proof comes from another process. Silence means nothing.
+//! asks each address of the name to prove that it serves the same incarnation of this shop. The node
+//! itself does not serve yet, so any valid proof comes from another process. A missing response proves
+//! nothing.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -21,10 +23,11 @@ use uuid::Uuid;
 use crate::names::{Site, addresses_of, get_at};
 use crate::outbound::WebUrl;
 
-/// The search delays the start by this much at most.
+/// The longest time by which the search for a running original may delay a node's start.
 const SEARCH_TIME: Duration = Duration::from_secs(1);
 
-/// Returns the proof for a nonce, or `None` unless this node serves a shop that a clone must yield to.
+/// Returns a keyed hash of `nonce`, which proves to a possible clone that this node is serving the shop.
+/// Returns `None` if this node is not serving, or its data is out of date.
 pub fn serving_proof(node: &Node, ring: &LoadedKeyring, nonce: &str) -> Option<String> {
     if !node.may(Activity::Serve) || node.is_in(Mode::Stale) {
         return None;
@@ -37,7 +40,8 @@ fn proof_of(node: &Node, ring: &LoadedKeyring, nonce: &str) -> String {
     hex::encode(ring.own.fairness.digest("serving", &[&history, nonce.as_bytes()]))
 }
 
-/// Stops this node as a clone if it finds an original, and otherwise lets it lead.
+/// Stops this node as a clone if the original shop is found running elsewhere, and otherwise lets it
+/// become the leader.
 pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &Site) {
     if let Ok(Some(place)) = timeout(SEARCH_TIME, search(node, keyring, site)).await {
         node.stop_as_clone(format!(
@@ -49,7 +53,9 @@ pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &S
 
 /// Returns the name and the address at which another process serves this shop, if there is one.
 async fn search(node: &Node, keyring: &KeyLoader, site: &Site) -> Option<String> {
-    // Search only from a lone, cloned node. Any other, such as a new one, may lead and could find itself.
+    // Search only if this node is alone in its cluster and suspected of being a clone. Other nodes, such
+    // as a newly created one, may already be leading, and would mistake their own response for the
+    // original's.
     if !node.is_alone().await || !node.is_in(Mode::Cloned) {
         return None;
     }

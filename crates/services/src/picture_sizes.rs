@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// How often the leader looks for new pictures.
 const PERIOD: Duration = Duration::from_millis(250);
-/// How often it goes through all pictures again, while an attempt at one of them is unfinished.
+/// How often the leader rescans all pictures while the resizing of any picture is unfinished.
 const RESCAN_PERIOD: Duration = Duration::from_secs(30);
 /// How many pictures are examined between two yields.
 const BATCH: usize = 256;
@@ -40,7 +40,8 @@ pub async fn make_picture_sizes(node: Node) {
     let mut rescan_at = None;
     let mut level = node.level();
     loop {
-        // A new level may give an old picture another attempt.
+        // Rescan all pictures when a rescan is due or the feature level has changed. A new level may
+        // allow another attempt at an old picture.
         if rescan_at.take_if(|at| *at <= Instant::now()).is_some() || level != node.level() {
             level = node.level();
             from = Revision::default();
@@ -60,7 +61,7 @@ pub async fn make_picture_sizes(node: Node) {
             })
             .await;
         }
-        // A log entry adds at most one picture, so its revision is enough to continue from.
+        // A log entry adds at most one picture, so the revision alone serves as the cursor of the scan.
         for (revision, id) in batch.into_iter().take_while(|_| may_work()) {
             if !resize_if_due(&node, id).await {
                 rescan_at.get_or_insert(Instant::now() + RESCAN_PERIOD);

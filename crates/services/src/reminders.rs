@@ -22,12 +22,14 @@ use tokio::time::{Instant, sleep};
 use crate::mail::Mailer;
 use crate::mailings::{PAUSE_PER_MAIL, pause_after_step, take_step};
 
-/// The condition of a leader that cannot mail all reminders before an opening.
+/// The name of the alarm condition that is set when the leader cannot mail all reminders before a sale
+/// opens.
 pub(crate) const REMINDERS_LATE: &str = "reminders_late";
 /// How often the leader looks for a step to take.
 const PERIOD: Duration = Duration::from_millis(250);
 const DAY_MS: i64 = 24 * 3_600_000;
-/// The relay is given this many times as long as it should need, because codes and other mail go first.
+/// The safety factor on the time that the mail relay should need for the reminders, because sign-in
+/// codes and other mail go first.
 const MARGIN: u32 = 2;
 
 /// How much mass mail the shop can send.
@@ -80,7 +82,8 @@ fn has_lists(rows: &ReadView) -> bool {
     !ReminderList::unfinished(rows).is_empty() || !NextDropList::announced(rows).is_empty()
 }
 
-/// Serves one batch of the requests to hear of a product's next sale. Returns whether it did.
+/// Processes one batch of buyers' requests to be notified of a product's next sale. Returns whether it
+/// made progress.
 async fn serve_requests(node: &Node, per_day: Option<u32>) -> bool {
     if !node.runs_effects() {
         return false;
@@ -101,8 +104,9 @@ async fn serve_requests(node: &Node, per_day: Option<u32>) -> bool {
     has_moved
 }
 
-/// Returns whether mass mail can be queued. It waits until there is room for a full step, because one step
-/// for each sent mail would double the log entries.
+/// Returns whether the outbox and the daily limit have room for more bulk mail. The outbox must have
+/// room for a full batch, because queueing one mail for each one sent would double the number of log
+/// entries.
 fn has_room(rows: &ReadView, now: Millis, per_day: Option<u32>) -> bool {
     walk::room(rows, now, None) >= walk::STEP_MAX && walk::room(rows, now, per_day) > 0
 }
@@ -166,7 +170,7 @@ fn shortfall(
     over_quota.or_else(|| {
         let time_left_ms = (list.mail_until.get() - now.get()).clamp(0, DAY_MS).unsigned_abs();
         let room = Duration::from_millis(time_left_ms).as_nanos() / limits.gap.as_nanos().max(1);
-        // One step of slack, so that a booking in the last seconds raises no alarm.
+        // Allow one batch of slack, so that a reminder booked in the last seconds raises no alarm.
         let count = beyond(u32::try_from(room).unwrap_or(u32::MAX).saturating_add(walk::STEP_MAX))?;
         Some((count, "cannot leave before the opening, because the relay is too slow".to_owned()))
     })

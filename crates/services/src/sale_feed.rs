@@ -36,7 +36,7 @@ fn stock_period(watchers: usize) -> Duration {
     Duration::from_millis(watchers.min(5000) as u64)
 }
 
-/// A sale at a revision.
+/// A snapshot of a sale's public state at one revision.
 #[derive(Clone, Debug)]
 pub struct SaleState {
     /// The revision that it was read at.

@@ -14,7 +14,7 @@ use crate::request::{Request, Response};
 /// are separate so that the caller can delay or fail a request while its key is in use.
 pub struct Account<B: ?Sized> {
     clock: Box<dyn Fn() -> i64 + Send>,
-    /// By idempotency key and its scope.
+    /// The first request with each idempotency key, indexed by that key and its scope.
     keys: HashMap<(String, String), FirstUse>,
     books: B,
 }
@@ -29,7 +29,8 @@ struct FirstUse {
 struct StoredResponse {
     expires_at: i64,
     status: u16,
-    /// JSON as text, which is much smaller than a `Value`. A rehearsal stores up to two a payment.
+    /// The response's JSON body, kept as text, which is much smaller than a `Value`. A trial sale
+    /// (`rehearse`) stores up to two responses per payment.
     body: Box<str>,
 }
 
@@ -48,7 +49,7 @@ impl<B: Books + ?Sized> Account<B> {
         self.clock = Box::new(clock);
     }
 
-    /// Sets the time of the provider's records from the clock, and returns them.
+    /// Returns the provider's records, after setting their current time from the clock.
     pub fn books(&mut self) -> &mut B {
         self.books.set_time((self.clock)());
         &mut self.books

@@ -1,4 +1,4 @@
-//! The interface that both providers implement.
+//! The interface that the simulated Stripe and Toss providers both implement.
 
 use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 use serde_json::Value;
@@ -25,7 +25,8 @@ pub trait Books: Send + 'static {
     fn execute(&mut self, request: &Request, fault: Option<CaptureFault>) -> Response;
     /// Formats an error as this provider does.
     fn error(&self, error: Error) -> Response;
-    /// Says what the client did wrong, if no correct client ever gets this response.
+    /// Describes the client's mistake if `response` is one that a correct client never gets, and
+    /// otherwise returns `None`.
     fn client_mistake(&self, response: &Response) -> Option<String>;
 
     /// How long the provider remembers an idempotency key.

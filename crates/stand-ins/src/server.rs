@@ -15,7 +15,7 @@ use tokio::net::TcpListener;
 
 use crate::request::Request;
 
-/// No request of an adapter is larger.
+/// The largest request body that is accepted. The shop's payment clients never send a larger one.
 const BODY_BYTES_MAX: usize = 64 << 10;
 /// The pause after a failed accept.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);

@@ -19,8 +19,8 @@ use crate::exit::{Exit, ExitError};
 use crate::output_file::{folder_of, replaceable};
 use crate::rfc3339;
 
-/// A certificate begins this long before it is made, so that a node whose clock is off still
-/// connects, and is told about its clock.
+/// How far a certificate's start of validity is backdated, so that a node with a wrong clock can still
+/// connect and be warned about its clock.
 const BACKDATED: Duration = Duration::DAY;
 
 /// Whom a certificate is for.
@@ -31,7 +31,7 @@ pub enum Holder<'a> {
         id: u64,
         hosts: &'a [String],
     },
-    /// All nodes, for REST alone, under these names.
+    /// One certificate for all nodes that covers only the REST API, under these host names.
     Api(&'a [String]),
     Client(&'a str),
 }

@@ -161,7 +161,8 @@ pub fn add_version(file: &Path) -> anyhow::Result<u32> {
         .append(true)
         .open(file)
         .and_then(|mut opened| {
-            // A stray last byte would shift every unit that follows it.
+            // Truncate an odd trailing byte of a UTF-16 file first, because it would misalign all the
+            // appended text.
             opened
                 .set_len((bytes.len() - bytes.len() % encoding.encode_ascii(" ").len()) as u64)?;
             opened.write_all(&lines)?;

@@ -18,7 +18,7 @@ pub enum Exit {
     Usage = 64,
     /// Data on disk is corrupt.
     Corrupt = 65,
-    /// No node could be reached, so nothing was asked.
+    /// No node could be reached, so no request was sent.
     Unavailable = 69,
     /// A bug.
     Bug = 70,
@@ -137,7 +137,7 @@ impl ExitError {
     }
 }
 
-/// A session that cannot go on: closed, expired, or of a blocked user.
+/// The error for a login session that has ended: it was closed or has expired, or its user is blocked.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "the session of {email} at {url} has ended; log in again: firstcome login --url {url}\n  {why}"

@@ -1,4 +1,5 @@
-//! Parsers for clap: the readers of `firstcome_input`, narrowed to what an argument takes.
+//! Value parsers for clap. They wrap the parsers of `firstcome_input`, restricted to what a command-line
+//! argument accepts.
 
 use std::time::Duration;
 
@@ -9,7 +10,8 @@ use firstcome_input::number::{self, CountError};
 use firstcome_input::{blank, code, date, duration};
 use serde_json::Value;
 
-/// The name in the help of every value that is a duration. `remarks` finds such arguments by it.
+/// The value name that the help shows for every duration argument. `remarks` recognises duration
+/// arguments by this name.
 pub const DURATION: &str = "DURATION";
 
 /// Parses a duration such as `1h30m`, or a number of seconds.

@@ -24,7 +24,8 @@ const FILE_VARIABLE: &str = "FIRSTCOME_SESSION_FILE";
 /// The default path of the session file, relative to the user's state directory.
 const FILE: &str = "firstcome/session.json";
 
-/// How much the file may grow in one change: far more than a session takes.
+/// The extra disk space that is reserved for one update of the session file. It is far more than one
+/// session needs.
 const SPARE_BYTES: u64 = 16 << 10;
 
 /// One session, as the file has it.
@@ -88,13 +89,14 @@ impl StoredSession {
     }
 }
 
-/// The file. By the URL of a node, without a slash at its end.
+/// The contents of the session file: the sessions, keyed by node URL without a trailing slash.
 #[derive(Default, Serialize, Deserialize)]
 struct Sessions {
     sessions: BTreeMap<String, Session>,
 }
 
-/// A file beside that of the sessions, which will replace it. It is removed if it does not.
+/// A temporary file that reserves disk space for the next version of the session file. It is deleted if
+/// it does not replace that file.
 pub struct Reservation(NamedTempFile);
 
 /// Where the sessions are kept.
@@ -126,7 +128,7 @@ impl SessionFile {
         let stored =
             |(url, session)| StoredSession { file: self.clone(), url, session, proven: None };
         let mut all: Vec<_> = self.read()?.sessions.into_iter().map(stored).collect();
-        // An id begins with the time of the login.
+        // A session id begins with the time of its login, so this sorts the newest first.
         all.sort_by(|one, other| other.session.id.cmp(&one.session.id));
         Ok(all)
     }

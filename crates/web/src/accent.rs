@@ -7,7 +7,8 @@ use std::fmt;
 
 /// Level AA for normal text.
 const CONTRAST_MIN: f64 = 4.5;
-/// Links and badges also appear on tinted backgrounds. These two have the lowest contrast with text.
+/// The tinted backgrounds, in light and in dark mode, on which links and badges have the lowest
+/// contrast.
 const LIGHT_GROUND: Color = Color([0xe3, 0xe3, 0xe3]);
 const DARK_GROUND: Color = Color([0x2f, 0x31, 0x35]);
 const BLACK: Color = Color([0; 3]);
@@ -18,7 +19,7 @@ const WHITE: Color = Color([0xff; 3]);
 pub(crate) struct Color(pub(crate) [u8; 3]);
 
 impl Color {
-    /// The accent of `shop.css`, for a shop without one.
+    /// The default accent colour from `shop.css`, for a shop that has not set one.
     pub(crate) const DEFAULT: Self = Self([0x0b, 0x57, 0xd0]);
 
     /// Parses a hexadecimal colour `rrggbb`, with or without `#`. Returns `None` if it is invalid.
@@ -31,7 +32,8 @@ impl Color {
     /// Returns a button's background and text colours for this accent colour, adjusted for
     /// contrast.
     pub(crate) fn button(self) -> (Self, Self) {
-        // A strong colour looks better a shade darker under white text than under black text.
+        // If white text is nearly readable on this colour, darken the colour a little. That looks better
+        // than black text on it.
         if self.contrast(WHITE) >= 3.5 {
             (self.readable_on(WHITE, BLACK), WHITE)
         } else {

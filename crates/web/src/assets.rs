@@ -36,14 +36,15 @@ const FILES: [(&str, &str, &str); 19] = [
     ("pictures.js", SCRIPT, include_str!("../assets/pictures.js")),
 ];
 
-/// The script of every page comes last, and is served with the modules before it.
+/// The modules that are bundled into the script of every page. The main script comes last, after the
+/// modules that it imports.
 const SHOP_MODULES: [&str; 6] =
     ["header.js", "polling.js", "silence.js", "product.js", "sale.js", "shop.js"];
 
 static HASH: LazyLock<u64> =
     LazyLock::new(|| xxh3_64(FILES.map(|(_, _, text)| text).concat().as_bytes()));
 
-/// Every new visitor asks for them, so each is compressed once.
+/// The contents of the static assets. Every new visitor requests them, so each is compressed only once.
 static CONTENTS: LazyLock<[Content; FILES.len()]> =
     LazyLock::new(|| FILES.map(|(name, _, text)| content(name, text).into_static()));
 

@@ -10,7 +10,8 @@ use crate::visit::Visit;
 /// How often the notice reloads itself, so that it ends with the closure.
 const REFRESH_SECONDS: u32 = 30;
 
-/// Returns whether the page at this path shows stock, or has a code or a link mailed.
+/// Returns whether the page at this path is hidden while the shop is closed, because it shows stock or
+/// mails a code or a link.
 pub(crate) fn hides(parts: &[&str]) -> bool {
     matches!(
         parts,
@@ -22,7 +23,7 @@ pub(crate) fn hides(parts: &[&str]) -> bool {
     )
 }
 
-/// Returns the page that takes the place of those.
+/// Returns the "shop is closed" page, which replaces the pages that show stock or send mail.
 pub(crate) fn page(v: &Visit) -> Page {
     let title = text!(v, "closed-title");
     let body = html! {

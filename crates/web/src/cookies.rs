@@ -1,6 +1,7 @@
-//! Cookies: the tokens of a login, a click that waits for a login, and how far a buyer has seen their
-//! entries; their language, their unfinished orders, and what pages know of their cart. Scripts can
-//! read only the cart's count and the ids of those orders.
+//! The cookies of the web pages. They hold a login's tokens, an action that is saved until after a
+//! login, and the revision at which a buyer last saw their waitlist entries. They also hold the buyer's
+//! language, unpaid orders and cart state. Scripts can read only the cart's count and the ids of the
+//! unpaid orders.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,25 +11,29 @@ use firstcome_domain::OrderId;
 use firstcome_http::BrowserTokens;
 use http::{HeaderMap, HeaderValue, header};
 
-/// The refresh token. It gets a new access token when that expires, which may be before its cookie
-/// does.
+/// The cookie with the refresh token. That token gets a new access token when the old one expires, which
+/// may happen before the access token's cookie expires.
 const REFRESH: &str = "fc_rt";
 const ACCESS: &str = "fc_at";
 /// The cookie with the device token, which is kept when the customer logs out.
 const DEVICE: &str = "fc_dt";
-/// An [`intent`](crate::intent).
+/// The cookie with an [`intent`](crate::intent): a form that was submitted before logging in, and runs
+/// after the login.
 const INTENT: &str = "fc_in";
-/// The revision at which the browser was last shown an entry or an order. No node shows an older one.
+/// The cookie with the revision at which the browser was last shown a waitlist entry or an order, so
+/// that no node shows it older data.
 const SEEN: &str = "fc_sn";
 const SEEN_SECONDS: u64 = 24 * 60 * 60;
 /// The language that the buyer chose.
 const LANGUAGE: &str = "fc_lg";
-/// How many things are in the cart. A cached page shows it by script.
+/// The cookie with the number of units in the cart. On a cached page, a script displays it.
 const COUNT: &str = "fc_ct";
-/// The order that the cart became, until it is paid.
+/// The cookie with the id of the order that was placed from the cart. It is kept until that order is
+/// paid.
 const CHECKOUT: &str = "fc_co";
-/// Followed by the id of an [unfinished](crate::store::unfinished) order. Each has a cookie of its own,
-/// which the browser drops when the time to pay ends, whatever its clock says.
+/// The name prefix of the cookie for an [unfinished](crate::store::unfinished) (unpaid) order; the
+/// order's id follows. Each order has its own cookie, which the browser drops when the time to pay ends,
+/// even if its clock is wrong.
 const UNFINISHED: &str = "fc_un_";
 /// The most unfinished orders that a browser remembers.
 pub(super) const UNFINISHED_MAX: usize = 5;
@@ -54,13 +59,14 @@ pub(super) struct Cookies {
     pub(super) language: Option<String>,
     pub(super) checkout: Option<String>,
     pub(super) count: u32,
-    /// The ids of unfinished orders, each with a fingerprint of the click that placed it.
+    /// The ids of the browser's unpaid orders, each with a hash of the idempotency key that placed it.
     pub(super) unfinished: BTreeMap<String, String>,
     /// Whether the browser sent any cookie of this shop.
     pub(super) were_sent: bool,
-    /// The revision that the browser sent.
+    /// The revision at which the browser last saw a waitlist entry or an order, from its cookie.
     pub(super) seen: u64,
-    /// The revision that this request has reached.
+    /// The revision at which this request has seen a waitlist entry or an order, to be stored in the
+    /// browser's cookie.
     pub(super) reached: Option<u64>,
     /// Whether this request has logged the browser in.
     pub(super) is_new_login: bool,

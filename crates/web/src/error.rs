@@ -15,11 +15,11 @@ pub(super) enum PageError {
     Unauthenticated,
     /// The API did not answer in time.
     Timeout,
-    /// The visit was shed.
+    /// Load shedding refused the request.
     Busy,
     Refused(Box<Problem>),
-    /// Staff have to be warned first. Separate from `Refused`, so that no form treats it as invalid
-    /// input.
+    /// The request would intervene in a draw, so staff must be warned first. This is separate from
+    /// `Refused`, so that no form treats it as invalid input.
     Intervention(Box<Problem>),
 }
 

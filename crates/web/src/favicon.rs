@@ -17,7 +17,8 @@ pub(super) fn generated(accent: Color) -> Vec<u8> {
     // One icon, with two colours, one plane and one bit a pixel.
     let mut file = vec![0, 0, 1, 0, 1, 0, SIDE, SIDE, 2, 0, 1, 0, 1, 0];
     file.extend([BITMAP_BYTES, DIRECTORY_BYTES].into_iter().flat_map(u32::to_le_bytes));
-    // The height counts the mask too. Planes and bits share a word.
+    // The BMP header. Its height is doubled to include the mask, and the plane count and the bits per
+    // pixel share one 32-bit word.
     let header = [HEADER_BYTES, SIDE.into(), 2 * u32::from(SIDE), 0x0001_0001, 0, 0, 0, 0, 2, 0];
     file.extend(header.into_iter().flat_map(u32::to_le_bytes));
     let (ground, bag) = accent.button();

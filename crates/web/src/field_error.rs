@@ -7,7 +7,8 @@ use firstcome_api_types::problem::FieldErrorBody;
 use firstcome_domain::field::HIDDEN_CHARACTERS;
 use firstcome_i18n::{Locale, text};
 
-/// Members that only group other members. A form has a separate input for each of those.
+/// The API fields that only group other fields. A form has no input for the group, but one for each
+/// field in it.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
 const IN_ROWS: [&str; 9] = [
@@ -24,12 +25,12 @@ const IN_ROWS: [&str; 9] = [
 /// Fields whose length is in items, and not in characters.
 const LISTS: [&str; 3] = ["/images", "/shipping", "/wishlist"];
 
-/// What a JSON pointer names in a form.
+/// The form input that the JSON pointer of an API error refers to.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct Place {
-    /// Its name in the API and in the catalogue: `phone`, `seller.email`.
+    /// The field's name in the API and in the translation catalogue, such as `phone` or `seller.email`.
     pub(super) field: String,
-    /// From 0.
+    /// The field's row in the form, counted from 0, if it is in a table.
     pub(super) row: Option<u16>,
 }
 

@@ -77,7 +77,7 @@ pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Markup {
 /// Returns every country with its name, sorted by name.
 pub(super) fn countries(v: &Visit) -> Vec<(Country, String)> {
     let mut all: Vec<_> = Country::all().map(|it| (it, v.locale.country(it.code()))).collect();
-    // By code point, the Åland Islands would come after Zimbabwe.
+    // Sort accented letters like plain ones. By code point, the Åland Islands would come after Zimbabwe.
     all.sort_by_cached_key(|(_, name)| {
         name.replace(['Å', 'Ä'], "A").replace('Ö', "O").replace('ô', "o").replace('é', "e")
     });

@@ -1,8 +1,9 @@
-//! A logged-out buyer's click: saved through login, sign-up and password reset, and then carried out.
+//! Saves a logged-out buyer's action, such as a purchase, through login, sign-up and password reset, and
+//! then runs it.
 //!
-//! Its form is [sealed](sealed_form) in a cookie, with the price that was shown and its own
-//! idempotency key, so it takes effect once. Only a form of this site records it, and only a login
-//! form carries it out: a link can do neither.
+//! The submitted form is [encrypted](sealed_form) in a cookie, with the price that was shown and its own
+//! idempotency key, so it takes effect once. Only a form of this site can save an action, and only a
+//! login form can run it: a link can do neither.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_i18n::text;
@@ -18,26 +19,27 @@ use crate::{picture, url};
 use firstcome_api_types::rfc3339;
 
 const LIFE_SECONDS: u32 = 30 * 60;
-/// The purpose that a click is sealed for. It is not a request path, so the cookie cannot be opened
+/// The encryption label of a saved action. It is not a request path, so the cookie cannot be decrypted
 /// as any other form.
 const PURPOSE: &str = "waiting click";
 /// Browsers drop a cookie above 4096 bytes.
 const SEALED_BYTES_MAX: usize = 3900;
-/// What is kept of the form, besides the price of the chosen size.
+/// The form fields that are saved until after the login, besides the price of the chosen variant.
 const FIELDS: [&str; 9] =
     ["target", "quantity", "add", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
-/// The field of a login form that holds the key of the click that the form promised to carry out.
+/// The hidden field of a login form that holds the idempotency key of the saved action that the login
+/// will run.
 const MARKER: &str = "clicked";
 /// When the click was made, in Unix milliseconds.
 const AT: &str = "clicked_at";
 
-/// What a click was for, as the login page shows it.
+/// The sale or product of a saved action, as the login page shows it.
 pub(super) struct Item {
     pub(super) name: String,
     pub(super) picture: Option<String>,
 }
 
-/// A click that waits for a login.
+/// A buyer's action, such as a purchase, that is saved until they have logged in.
 pub(super) struct Intent {
     pub(super) action: Uri,
     pub(super) form: Form,

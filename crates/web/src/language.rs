@@ -39,8 +39,8 @@ fn here(v: &Visit) -> String {
         return path.to_owned();
     }
     if url::is_shared(path) {
-        // A shared page's links may carry only the parameters in its cache key.
-        // A page with an access code is not shared.
+        // A cached page is shared between visitors, so its links may carry only the parameters in its
+        // cache key. The access code is safe to add, because a page with one is not cached.
         let query = v.query_string(&["q", "cursor", "variant"]).replacen('&', "?", 1);
         return url::with_code(format!("{path}{query}"), v.access_code().as_deref());
     }
@@ -64,6 +64,7 @@ pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
             Err(error) => return Err(error),
         }
     }
-    // The browser may keep the page in the old language for another second.
+    // Add `lang` to the URL, because the browser may have the page cached in the old language for
+    // another second.
     Ok(Page::Redirect(url::with(&v.next(), "lang", chosen.tag())))
 }

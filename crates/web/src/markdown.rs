@@ -14,7 +14,8 @@ pub(crate) fn render(text: &str) -> Markup {
     let top = levels.min().unwrap_or(1);
     let shifted =
         |level| HeadingLevel::try_from(level as usize - top + 2).unwrap_or(HeadingLevel::H6);
-    // For each link or picture that is open, whether it was kept.
+    // A stack with one flag for each link or picture whose end tag is still to come: whether its start
+    // tag was kept.
     let mut kept = Vec::new();
     let events = parse(text).filter_map(|event| match event {
         Event::Html(line) | Event::InlineHtml(line) => Some(Event::Text(line)),

@@ -15,7 +15,7 @@ const PARTS_MAX: usize = 2000;
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct Part {
     pub(super) name: String,
-    /// Of a file input; empty if no file was chosen.
+    /// The file name, if the part is a file input. It is empty if no file was chosen.
     pub(super) file_name: Option<String>,
     /// `None` if it was too large to keep.
     pub(super) content: Option<Bytes>,
@@ -91,7 +91,7 @@ fn delimiter(content_type: &str) -> Option<String> {
     let mut parameters = content_type.split(';').map(str::trim);
     parameters.next().filter(|media| media.eq_ignore_ascii_case(MEDIA))?;
     let boundary = parameters.find_map(|it| it.strip_prefix("boundary="))?.trim_matches('"');
-    // The limit of RFC 2046 also bounds the work of the search.
+    // RFC 2046 limits a boundary to 70 characters, which also bounds the cost of searching for it.
     (1..=70).contains(&boundary.len()).then(|| format!("\r\n--{boundary}"))
 }
 

@@ -27,7 +27,7 @@ pub(crate) enum Outcome {
     Early,
     ClosedBeforeDraw,
     Undisclosed,
-    /// The list was frozen below feature level 3.
+    /// No outcome was recorded, because the draw's list of entries was frozen below feature level 3.
     Missing,
     Signed(Arc<OutcomeBody>),
 }

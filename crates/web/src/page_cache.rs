@@ -15,15 +15,17 @@ const TTL: Duration = Duration::from_secs(1);
 const AGE_MAX: Duration = Duration::from_secs(3);
 /// The maximum age of a stale page that is served instead of a refusal.
 const STALE_MAX: Duration = Duration::from_mins(1);
-/// Pages that are rendered each second however busy the node is: a few percent of one core.
+/// How many pages may be rendered for the cache each second, however busy the node is. That takes a few
+/// percent of one core.
 const FILLS_UNDER_LOAD: u32 = 50;
 /// More pages than a shop shows at a time. When the cache is full, expired pages are evicted.
 const PAGES_MAX: usize = 1024;
 
-/// Path; search text, cursor and chosen variant; language; and the version of the shop's profile.
+/// A page's cache key: its path, its query (search text, cursor and chosen variant), its language, and
+/// the version of the shop's profile.
 pub(super) type Key = (String, [Option<String>; 3], Locale, u64);
 
-/// The pages of the last seconds.
+/// A cache of the public pages that were rendered in the last few seconds.
 #[derive(Default)]
 pub(super) struct PageCache {
     pages: Mutex<HashMap<Key, Entry>>,
@@ -33,7 +35,7 @@ pub(super) struct PageCache {
 
 struct Entry {
     made_at: Instant,
-    /// When a request began to render it again. Other requests get the old page meanwhile.
+    /// When a request last began to render this page again. Meanwhile, other requests get the old page.
     renewed_at: Instant,
     page: Content,
 }

@@ -31,7 +31,7 @@ pub(super) fn html(
     };
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(media));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
-    // A cookie holds the language that the visitor has chosen.
+    // The response also varies by cookie, because a cookie holds the language that the visitor chose.
     headers.insert(header::VARY, HeaderValue::from_static("accept-language, cookie"));
     if url::is_preview(v.path()) {
         headers.insert("x-robots-tag", HeaderValue::from_static("noindex"));

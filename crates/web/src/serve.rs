@@ -176,7 +176,8 @@ pub(super) fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page)
 
 /// Routes a request to its page or form.
 async fn route(v: &Visit) -> Result<Page, PageError> {
-    // A valid sealed form has already been replaced by its content, so this one is invalid or expired.
+    // A valid encrypted form has already been replaced by its decrypted fields. So if this field is
+    // still present, the form is invalid or expired.
     if v.form().contains_key(sealed_form::FIELD) {
         return Ok(retry_form::expired(v));
     }

@@ -24,8 +24,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         Err(error) => dead_link(v, &error).unwrap_or_else(|| error.page(v)),
     };
     Ok(match page {
-        // Set the policy explicitly, because such a page sends only its origin as `Referer`, not
-        // its full URL.
+        // Set the content security policy explicitly, because a page with its own policy sends only its
+        // origin as `Referer`, not the full URL with the token.
         Page::Html(page) => Page::Html(HtmlPage { policy: Some(HTML_POLICY), ..page }),
         other => other,
     })

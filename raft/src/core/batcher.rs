@@ -20,18 +20,18 @@ use crate::store::state_machine::Raft;
 /// docs/internals/adr/0018-speed-what-was-kept-and-rejected.md.
 const UNDECIDED_MAX: usize = 1;
 
-/// The longest that a batch waits for its turn, so that slow disks and distant peers still get a full
-/// pipeline.
+/// The longest that a batch waits for the previous one to be decided. The limit keeps the pipeline full
+/// with slow disks and distant peers.
 const WAIT_MAX: Duration = Duration::from_millis(4);
 
-/// The longest that a batch then waits for busy threads to add to it.
+/// The longest that a batch stays open for more proposals while all request threads are busy.
 const FILL_MAX: Duration = Duration::from_millis(10);
 
-/// A batch of this size waits no longer. One that took in every client would leave the request threads
-/// idle while it is decided.
+/// A batch with this many proposals stops waiting for more. A batch that held every client's request
+/// would leave the request threads idle while it is decided.
 const ENOUGH: usize = 24;
 
-/// Proposals that may wait, and the size of the largest batch.
+/// The capacity of the proposal queue, which is also the maximum size of a batch.
 pub(crate) const QUEUE_MAX: usize = 4096;
 
 /// A proposal, and what to call with its result.
@@ -76,7 +76,7 @@ pub(crate) async fn run(
     let mut batch = Vec::new();
     while let Some(first) = queue.recv().await {
         // Proposals pile up while earlier batches are undecided, so a busy leader makes larger batches.
-        // The wait is bounded, and the batch then goes ahead without a turn.
+        // If the wait times out, the batch goes ahead without a semaphore permit.
         let mut turn =
             tokio::time::timeout(WAIT_MAX, Arc::clone(&turns).acquire_owned()).await.ok();
         // Wait for more proposals only with peers.

@@ -10,15 +10,19 @@ use tokio::time::Instant;
 /// The longest wait for the application, which normally gives up a little earlier.
 const WAIT_MAX: Duration = Duration::from_secs(4);
 
-/// Whether the application has cleared this node's latest leadership.
+/// Tracks whether the application has checked this node's data since it last became the leader, and so
+/// allows it to run timers.
 pub(crate) struct Clearance {
     /// The index at which the log ended when the node started.
     pub(crate) index_at_start: u64,
-    /// The latest term in which this node has led, and until when it waits in that term.
+    /// The latest term in which this node has led, and the deadline of that term's wait for the
+    /// application to check the data.
     latest: Mutex<Option<(u64, Instant)>>,
-    /// See [`crate::Mode::Unconfirmed`].
+    /// Whether the backup bucket has yet to answer since the whole shop started. See
+    /// [`crate::Mode::Unconfirmed`].
     is_unconfirmed: AtomicBool,
-    /// Signals that the application has finished its search for an original of this node.
+    /// Signals that the application has finished checking whether this node is a clone of another
+    /// running host.
     pub(crate) original_search: Notify,
 }
 
@@ -40,7 +44,8 @@ impl Clearance {
         self.is_unconfirmed.store(is_unconfirmed, Ordering::Relaxed);
     }
 
-    /// Ends the wait of the leader of `term`.
+    /// Lets this node run timers as the leader of `term`, without waiting any longer for the
+    /// application's check.
     pub(crate) fn clear(&self, term: u64) {
         let mut latest = self.latest.lock();
         if latest.is_none_or(|(known, _)| known <= term) {
@@ -48,7 +53,8 @@ impl Clearance {
         }
     }
 
-    /// Returns whether the leader of `term` still has to wait. The first call in a term starts the wait.
+    /// Returns whether the leader of `term` must still wait for the application to check its data. The
+    /// first call in a term starts the wait.
     pub(crate) fn is_awaited(&self, term: u64) -> bool {
         let mut latest = self.latest.lock();
         let known = latest.filter(|(known, _)| *known >= term);

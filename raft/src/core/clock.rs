@@ -19,7 +19,7 @@ pub(crate) struct Clock {
     offset_ms: i64,
     max_ms: i64,
     anchor: Mutex<Anchor>,
-    /// Whether it is close enough to the voters' clocks for this node to lead.
+    /// Whether this clock is close enough to the voters' clocks for this node to lead.
     is_fit: AtomicBool,
     /// Its offset from the voters' median, as last measured.
     offset_from_median_ms: AtomicI64,

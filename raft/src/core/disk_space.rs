@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-/// What this node knows about the disks.
+/// The free disk space of this node, and whether most voters are low on space.
 pub(crate) struct DiskSpace {
     /// Bytes below which a disk is almost full.
     pub(crate) low_bytes: u64,
@@ -36,7 +36,7 @@ impl DiskSpace {
         self.state_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// Whether the disk of this node is almost full.
+    /// Returns whether this node's disk is almost full.
     pub(crate) fn is_low(&self) -> bool {
         self.is_low.load(Ordering::Relaxed)
     }

@@ -1,6 +1,6 @@
 //! Opens the log and the state, and runs their blocking I/O.
 //!
-//! The product writes on threads of its own. Under simulation there is one thread for the whole
+//! A normal build writes on dedicated threads. Under simulation there is one thread for the whole
 //! cluster, so everything runs inline, when the simulated machine says that the disk is ready.
 
 use firstcome_storage::codec;

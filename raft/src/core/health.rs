@@ -10,7 +10,7 @@ use crate::interface::status::{
     ApplicationStatus, DiskReport, PROMOTION_BLOCKED, REPAIRING, STALE_DATA,
 };
 
-/// How often a refused peer is logged: it calls again several times a second.
+/// The minimum time between log messages about refused peers, which retry several times a second.
 const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
 
 /// Why a learner is about to become a voter.
@@ -22,7 +22,8 @@ pub(crate) enum AwaitedVote {
     Regained,
 }
 
-/// Kept in memory: a node that restarts is not drained, and measures again.
+/// The health of this node. It is kept only in memory, so a node that restarts is no longer drained, and
+/// takes its measurements again.
 #[derive(Default)]
 pub(crate) struct Health {
     is_drained: AtomicBool,
@@ -33,12 +34,12 @@ pub(crate) struct Health {
     conditions: Mutex<BTreeMap<String, String>>,
     /// The nonce of this node's latest probe of its own address: see [`crate::membership::clone_check`].
     probe_nonce: AtomicU64,
-    /// See [`crate::integrity::stale`].
+    /// Whether this node's data is known to be out of date. See [`crate::integrity::stale`].
     is_stale: AtomicBool,
     pub(crate) disk: Mutex<DiskReport>,
     /// The damage that this node is being repaired for.
     pub(crate) repair: Mutex<Option<String>>,
-    /// See [`crate::membership::promotion`].
+    /// Why this learner is meant to become a voter, if it is. See [`crate::membership::promotion`].
     awaited_vote: Mutex<Option<AwaitedVote>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
@@ -49,7 +50,7 @@ impl Health {
         self.is_stale.load(Ordering::Relaxed)
     }
 
-    /// Closes the shop on this node, because a later state of it exists.
+    /// Closes the shop on this node, because newer data than this node's exists elsewhere.
     pub(crate) fn set_stale(&self, why: String) {
         self.is_stale.store(true, Ordering::Relaxed);
         self.set_condition(STALE_DATA, Some(why));

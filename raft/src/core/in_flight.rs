@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use firstcome_domain::receipt::ReceiptScope;
 use parking_lot::Mutex;
 
-/// How many expired copies each new copy evicts: more than one, so that the queues shrink, but few,
-/// because all keyed commands wait for this lock.
+/// How many expired attempts each new attempt evicts: more than one, so that the queues shrink, but few,
+/// because all commands with an idempotency key wait for the same lock.
 const EVICT_MAX: usize = 8;
 
 /// Tracks the in-flight attempts of each command that has an idempotency key.
@@ -21,14 +21,15 @@ pub(crate) struct InFlightKeys {
 
 #[derive(Default)]
 struct Scopes {
-    /// Copies that are in flight or ended recently.
+    /// The number of attempts for each idempotency key that are in flight or ended recently.
     copies: HashMap<ReceiptScope, usize>,
-    /// Copies that have ended, and until when they still count as in flight.
+    /// Attempts that were decided, each with the time until which it still counts as in flight.
     decided: VecDeque<(Instant, ReceiptScope)>,
     abandoned: VecDeque<(Instant, ReceiptScope)>,
 }
 
-/// A copy of a keyed command on its way; it ends when dropped, even if its caller has gone.
+/// Marks one attempt of a command with an idempotency key as in flight. The attempt ends when the guard
+/// is dropped, even if its caller has gone.
 pub(crate) struct InFlightGuard<'f> {
     in_flight: &'f InFlightKeys,
     scope: ReceiptScope,
@@ -61,7 +62,7 @@ impl InFlightKeys {
 impl Scopes {
     fn evict(&mut self, now: Instant) {
         for _ in 0..EVICT_MAX {
-            // All copies in one queue linger equally long, so the front expires first.
+            // All attempts in one queue are kept equally long, so the one at the front expires first.
             let queues = [&mut self.decided, &mut self.abandoned];
             let over = |queue: &&mut VecDeque<(Instant, ReceiptScope)>| {
                 queue.front().is_some_and(|(until, _)| *until <= now)

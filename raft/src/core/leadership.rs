@@ -25,7 +25,8 @@ const CHANGES_KEPT: usize = 10;
 /// What openraft says about leaders and members, and what this node heard itself.
 pub(crate) struct Leadership {
     id: u64,
-    /// Two election timeouts: by then a majority that cannot hear a leader has elected another.
+    /// How long a leader may be silent before it counts as lost. It is two election timeouts: by then a
+    /// majority that cannot hear the leader has elected another.
     silence_max: Duration,
     metrics: WatchReceiverOf<TypeConfig, Metrics>,
     /// The part of the metrics that is about leaders and members.
@@ -38,20 +39,22 @@ pub(crate) struct Leadership {
     quorum_seen: Mutex<Option<Instant>>,
     /// When this node last presumed its leader dead.
     lease_ended: Mutex<Option<Instant>>,
-    /// The latest leader. Unlike openraft's metrics, it does not wake its readers with each append.
+    /// The id of the latest leader. Unlike openraft's metrics, this channel does not wake its receivers
+    /// on every append.
     latest: watch::Sender<Option<u64>>,
     history: Mutex<VecDeque<LeaderChange>>,
     /// The term of the last leader that began to hand over.
     transferred_term: Mutex<Option<u64>>,
     /// The highest term for which another node has asked this one for its vote.
     asked_term: AtomicU64,
-    /// See [`crate::election::give_way`].
+    /// Whether this node recently stepped down as the leader because of a fault. See
+    /// [`crate::election::give_way`].
     has_given_way: AtomicBool,
     /// Whether this node must not act as the leader: see [`crate::membership::clone_check`].
     is_suspended: AtomicBool,
     /// Whether Raft was stopped in a node that is still running: see `Core::quarantine`.
     is_quarantined: AtomicBool,
-    /// Whether this node has sound links to a majority.
+    /// Whether this node has working links to a majority of the voters.
     is_connected: AtomicBool,
     /// Whether the node that this one follows says that it has lost its majority.
     follows_minority: AtomicBool,
@@ -94,8 +97,8 @@ impl Leadership {
         self.server.clone()
     }
 
-    /// Notes that an append or heartbeat of the leader was accepted. A leader without a majority
-    /// keeps sending heartbeats, but they do not count, so that its followers know no leader either.
+    /// Records that an append or heartbeat from the leader was accepted. Heartbeats from a leader that
+    /// has lost its majority are ignored, so that its followers also report having no leader.
     pub(crate) fn record_leader_contact(&self) {
         if !self.follows_minority.load(Ordering::Relaxed) {
             *self.heard_leader.lock() = Some(Instant::now());
@@ -187,7 +190,7 @@ impl Leadership {
         self.is_quarantined.load(Ordering::Relaxed)
     }
 
-    /// Makes this node know no leader from now on.
+    /// Marks this node as quarantined: from now on it reports no leader and no connection to a majority.
     pub(crate) fn quarantine(&self) {
         self.is_quarantined.store(true, Ordering::Relaxed);
         self.set_connected(false);

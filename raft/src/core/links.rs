@@ -23,10 +23,11 @@ pub(crate) enum PingChannel {
 struct Peer {
     /// Whether each connection is blocked, indexed by [`PingChannel`].
     is_blocked: [bool; 2],
-    /// What the last probe found.
+    /// The link state found by the last probe, which tests new connections and large packets.
     probed: LinkState,
     round_trips: VecDeque<Duration>,
-    /// The first and the last contact since the peer's last silence.
+    /// The start of the current period of unbroken contact with the peer, and the time of the latest
+    /// contact.
     heard: Option<(Instant, Instant)>,
     vitals: Option<Vitals>,
 }
@@ -41,7 +42,8 @@ impl Peer {
 
 /// What is known of each other member.
 pub(crate) struct Links {
-    /// Shorter than it takes to call a link blocked, so that a member that dies falls silent first.
+    /// How long a peer may go unheard before it counts as silent. This is less than it takes to mark a
+    /// link as blocked, so that a dead member counts as silent first.
     silence_max: Duration,
     peers: Mutex<BTreeMap<u64, Peer>>,
 }

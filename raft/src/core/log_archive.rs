@@ -11,7 +11,8 @@ const STUCK_AFTER: Duration = Duration::from_mins(1);
 #[derive(Default)]
 pub(crate) struct LogArchive {
     progress: Mutex<Progress>,
-    /// Held while files are written: a round may still run when the node stops and begins the last one.
+    /// Held while archive files are written, because a periodic write may still be running when the
+    /// final one starts at shutdown.
     pub(crate) writing: Mutex<()>,
 }
 

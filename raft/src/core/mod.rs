@@ -60,8 +60,8 @@ use crate::store::applied::AppliedIndex;
 use crate::store::counters::Counters;
 use crate::store::state_machine::{Raft, meta_of};
 
-/// How far an index may be beyond the log of this node and still be waited for: more entries than a
-/// cluster decides while anybody waits.
+/// How far a requested index may be beyond this node's log and still be waited for. A cluster never
+/// decides this many entries during one wait.
 const REQUESTED_AHEAD_MAX: u64 = 100_000;
 
 /// How often an idle node checks for work anyway, because its clock may have been set.
@@ -87,7 +87,8 @@ pub(crate) struct Core {
     pub(crate) clock: Clock,
     pub(crate) started: Instant,
     pub(crate) outage: Outage,
-    /// See [`crate::membership::feature_level`].
+    /// Whether this node's cluster is new and has yet to reach its initial feature level. See
+    /// [`crate::membership::feature_level`].
     pub(crate) awaits_first_level: AtomicBool,
     pub(crate) disk_space: DiskSpace,
     pub(crate) log_archive: LogArchive,
@@ -95,7 +96,8 @@ pub(crate) struct Core {
     pub(crate) order_archive: OrderArchive,
     pub(crate) health: Health,
     pub(crate) clearance: Clearance,
-    /// Held by the leader from counting the members until it has changed them.
+    /// Serializes membership changes. The leader holds it from checking the current members until the
+    /// change is made.
     pub(crate) membership_lock: tokio::sync::Mutex<()>,
     pub(crate) pool: Arc<ConnectionPool>,
     pub(crate) transfers: Arc<SnapshotTransfers>,
@@ -124,7 +126,7 @@ impl Core {
         !halves.is_empty() && halves.iter().all(|half| half.contains(&self.id()))
     }
 
-    /// Returns the members as of the newest entry in this node's log, and its own place among them.
+    /// Returns the members as of the newest entry in this node's log, along with this node's own id.
     pub(crate) fn roster(&self) -> Roster {
         self.roster_of(&self.membership())
     }
@@ -233,7 +235,7 @@ impl Core {
         tokio::time::sleep_until(now + period - passed).await;
     }
 
-    /// Closes the shop on this node if the rows say that they are out of date.
+    /// Closes the shop on this node if the application finds that the stored data is out of date.
     pub(crate) fn follow_stale_data(&self) {
         if !self.health.is_stale()
             && let Ok(Some(why)) = self.read(|rows| self.application.why_stale(rows))

@@ -98,7 +98,8 @@ impl Core {
         self.indexes().committed.saturating_sub(self.applied.get())
     }
 
-    /// Returns whether the application keeps a copy of the history, with which it compares this node.
+    /// Returns whether the application keeps a copy of the log in a backup bucket, and checks new
+    /// leaders against it.
     fn has_bucket(&self) -> bool {
         self.read(|rows| self.application.checks_new_leaders(rows)).unwrap_or(false)
     }

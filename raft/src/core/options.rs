@@ -99,18 +99,19 @@ pub struct Options {
     pub peer_listen: Option<SocketAddr>,
     /// How the nodes authenticate each other; needed for a peer port.
     pub peer_keys: PeerKeys,
-    /// Its certificates, for reports and reloads.
+    /// This node's TLS certificates, for status reports and reloading.
     pub certificates: Option<Arc<dyn CertificateStore>>,
     /// The configured nodes, this one included.
     pub peers: Vec<Peer>,
-    /// Form a new cluster of `peers` when every directory is empty (a lone node: of itself).
+    /// Whether to form a new cluster of `peers` when all their data directories are empty. A node
+    /// without peers forms a cluster by itself.
     pub bootstrap: bool,
     /// With an empty directory, ask `peers` whether to form a cluster, to join one or to replace a member.
     pub forms_or_joins: bool,
     /// The feature level at which a new cluster begins, if all its nodes know it.
     pub first_level: Level,
-    /// Whether a lone member waits at its start until the application has searched for a running
-    /// original: see [`crate::Node::end_original_search`].
+    /// Whether a cluster's only member waits at startup until the application has checked that it is not
+    /// a clone of a running host. See [`crate::Node::end_original_search`].
     pub awaits_original_search: bool,
     /// Join a running cluster instead of waiting to be added.
     pub join: Option<JoinOptions>,
@@ -118,15 +119,15 @@ pub struct Options {
     pub promote_after: Duration,
     /// How long a learner may be silent before the leader removes it.
     pub remove_dead_learner_after: Duration,
-    /// Reach a peer elsewhere: name -> `host:port`.
+    /// Overrides the addresses at which peers are dialled: maps a peer's name to `host:port`.
     pub dial: std::collections::BTreeMap<String, String>,
-    /// Leader's heartbeat.
+    /// The interval between the leader's heartbeats.
     pub heartbeat: Duration,
     /// Shortest election timeout.
     pub election_min: Duration,
     /// Longest election timeout, and the leader's lease.
     pub election_max: Duration,
-    /// TCP connect to a peer.
+    /// The timeout for opening a TCP connection to a peer.
     pub connect_timeout: Duration,
     /// Timeout of one request to a peer.
     pub rpc_timeout: Duration,
@@ -134,7 +135,8 @@ pub struct Options {
     pub forward_timeout: Duration,
     /// How long a snapshot transfer may go without progress.
     pub chunk_timeout: Duration,
-    /// Commands in flight on this node; beyond it: overloaded.
+    /// The maximum number of commands in flight on this node. Further commands are refused as
+    /// overloaded.
     pub admission_queue: usize,
     /// How long a caller waits for the commit; then the outcome is unknown.
     pub admission_deadline: Duration,
@@ -148,15 +150,16 @@ pub struct Options {
     pub checkpoint_interval: Duration,
     /// Changed bytes after which a checkpoint starts.
     pub checkpoint_bytes: usize,
-    /// New entries after which the snapshot mark moves.
+    /// The number of new entries that triggers a Raft snapshot, after which older log entries can be
+    /// purged.
     pub snapshot_entries: u64,
-    /// Time after which the snapshot mark moves if there are new entries.
+    /// The time after which a Raft snapshot is triggered, if there are any new entries.
     pub snapshot_interval: Duration,
-    /// Entries kept before the snapshot mark when purging.
+    /// How many entries before the latest Raft snapshot are kept when the log is purged.
     pub retain_entries: u64,
     /// Where entries go before they are purged.
     pub archive: ArchiveOptions,
-    /// What the embedding program wants to find in the head of each encrypted backup.
+    /// Bytes from the embedding program that are stored in the header of each encrypted backup.
     pub backup_attachment: Option<BackupAttachment>,
     /// Check every page of the state and rebuild the live indexes before the node works.
     pub verify: bool,
@@ -166,7 +169,8 @@ pub struct Options {
     pub scrub_every: Duration,
     /// Whether a command whose rule panics is skipped, instead of stopping the node.
     pub skip_failed_commands: bool,
-    /// Where a lone voter looks for backups that are ahead of its log; empty: nowhere.
+    /// The directory in which a cluster's only voter looks for backups that are newer than its log. If
+    /// empty, it looks for none.
     pub backup_dir: String,
     /// Free bytes below which a disk counts as almost full.
     pub disk_low_bytes: u64,
@@ -178,9 +182,10 @@ pub struct Options {
     pub clock_offset_ms: i64,
     /// Whether [`crate::Application::ahead_ms`] is added to this node's clock; not in production.
     pub follows_test_clock: bool,
-    /// Where the node says what its start is waiting for.
+    /// Where the node reports what it is waiting for during startup.
     pub starting: StartupProgress,
-    /// With this, a batch of proposals stays open while all of these threads are busy.
+    /// Counts the idle request threads. If set, a batch of proposals stays open while all of those
+    /// threads are busy.
     pub idle_threads: Option<Arc<IdleThreads>>,
 }
 
@@ -216,7 +221,8 @@ impl Options {
             chunk_timeout: Duration::from_mins(2),
             admission_queue: 8192,
             admission_deadline: Duration::from_secs(3),
-            // redb keeps about 1.7 times as much resident, and the kernel caches the file too.
+            // redb's resident memory is about 1.7 times this cache size, and the kernel caches the file
+            // too.
             state_cache_bytes: 64 << 20,
             log_cache_bytes: 16 << 20,
             log_segment_bytes: 16 << 20,

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 
 use crate::core::files;
 
-/// The files of this node, and what it knows about them.
+/// This node's order archive files, and which of them are checked or missing.
 pub(crate) struct OrderArchive {
     pub(crate) files: OrderFiles,
     pub(crate) inventory: Mutex<Inventory>,

@@ -16,7 +16,7 @@ const SAVE_PERIOD: Duration = Duration::from_secs(2);
 /// application, or another node will.
 const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
-/// What a node knows about the last majority.
+/// Tracks when this node last had a quorum, to detect outages.
 pub(crate) struct Outage {
     pub(crate) file: QuorumFile,
     known: Mutex<LastQuorum>,
@@ -27,9 +27,9 @@ struct LastQuorum {
     at: Instant,
     /// How much earlier than `at` the quorum really was. A node that has just started sets this.
     before: Duration,
-    /// When it was last saved to disk.
+    /// When the time of the last quorum was last saved to disk.
     saved: Option<Instant>,
-    /// When a follower first heard a leader again.
+    /// When this follower first heard from a leader again after an outage.
     back: Option<Instant>,
 }
 

@@ -41,7 +41,8 @@ pub(crate) struct Progress {
     pub(crate) commit: Stall,
     /// The stall of the applied index.
     pub(crate) apply: Stall,
-    /// The last contact with a quorum, if it has caught up and has not lost contact since.
+    /// The time of the last contact with a quorum. It is set only if this node has caught up and has not
+    /// lost contact since.
     pub(crate) in_sync_at: Mutex<Option<Instant>>,
 }
 
@@ -81,7 +82,8 @@ impl Core {
     pub(super) fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {
-            // A former leader's fault may not show while it is a follower, until the next large message.
+            // The fault that made this node step down may persist, but stay hidden on a follower until
+            // the next large message. So the node does not count as recovered yet.
             Some("it has just given up leadership")
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")

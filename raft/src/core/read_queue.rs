@@ -7,11 +7,12 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::interface::result::Failure;
 
-/// If a round has at least this many readers, the next round is delayed to batch more of them: a round
-/// takes about as much CPU time as ten responses. After a smaller round there is no delay.
+/// If at least this many readers shared a read index request, the next request is delayed to batch more
+/// of them: one takes about as much CPU time as ten responses. With fewer readers there is no delay.
 const CROWD_MIN: usize = 4;
 
-/// The delay, measured from the start of the previous round. Tokio rounds it up to the next millisecond.
+/// The delay before the next read index request when there are many readers, measured from the start of
+/// the previous one. Tokio rounds it up to the next millisecond.
 const CROWD_PAUSE: Duration = Duration::from_micros(1);
 
 /// A confirmed read index, and when it was asked for.
@@ -27,7 +28,8 @@ impl PendingRead {
     }
 }
 
-/// The other end of the queue, which gives out the readers one round at a time.
+/// The receiving end of the read queue. It yields the readers in batches, one for each read index
+/// request.
 pub(crate) struct Rounds {
     queue: mpsc::UnboundedReceiver<PendingRead>,
     not_before: Option<tokio::time::Instant>,

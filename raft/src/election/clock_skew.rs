@@ -17,10 +17,12 @@ use crate::network::protocol::{PeerError, Request, Response};
 /// How often clocks are compared.
 const CLOCK_PERIOD: Duration = Duration::from_secs(1);
 
-/// The period until the first verdict, before which no node stands for election.
+/// How often clocks are compared until the first conclusive result. The node does not stand for election
+/// before then.
 const CLOCK_PERIOD_FIRST: Duration = Duration::from_millis(50);
 
-/// How long slow responses may prevent the first verdict before the node reports it.
+/// How long slow responses may keep the first clock comparison inconclusive before the node reports
+/// that.
 const SLOW_MAX: Duration = Duration::from_secs(5);
 
 /// The result of asking the other voters for their time.

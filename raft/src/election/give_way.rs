@@ -26,8 +26,8 @@ const HOLD_OFF: Duration = Duration::from_secs(10);
 /// How often a former leader checks during `HOLD_OFF` whether the others can elect a leader without it.
 const HOLD_OFF_PERIOD: Duration = Duration::from_millis(50);
 
-/// Consecutive checks that must find a fault of the leader's links: longer than it takes to learn that
-/// a link has recovered.
+/// How many consecutive checks must find a fault in the leader's links before it steps down. They take
+/// longer than it takes to learn that a link has recovered.
 const LINK_CHECKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
@@ -54,7 +54,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             step_down(&core, fault, successor).await;
             cut_off_checks = 0;
         } else if stranding_checks >= LINK_CHECKS {
-            // This leader still commits, so an ordinary transfer works, and it may stand again at once.
+            // This leader can still commit, so an ordinary leadership transfer works, and it may stand
+            // for election again at once.
             if let Ok(successor) = admin::transfer_leadership(&core, better).await {
                 tracing::warn!(
                     successor,
@@ -120,7 +121,7 @@ fn situation(core: &Core) -> Situation {
         topology: core.links.topology(core.id()),
         vitals,
         is_commit_stalled: core.commit_stall() >= patience + distance,
-        // One large entry may take long everywhere.
+        // Allow twice as long for applying, because one large entry may be slow on every node.
         is_apply_stalled: core.apply_stall() >= patience * 2,
     }
 }

@@ -17,17 +17,17 @@ pub(super) enum Fault {
     CutOff,
     /// The leader's entries do not reach its followers.
     NotReplicating,
-    /// It does not apply what is committed, although others do.
+    /// The leader does not apply committed entries, although other nodes do.
     NotApplying,
 }
 
-/// What a node knows at one check.
+/// What this node knows about the voters when it checks whether to step down.
 pub(super) struct Situation {
     pub(super) id: u64,
     /// The voters. During a joint change there are two sets, and a majority of each is needed.
     pub(super) halves: Vec<BTreeSet<u64>>,
     pub(super) topology: Topology,
-    /// The vitals of this node, and of the voters that it has heard from lately.
+    /// The health reports of this node, and of the voters that it has heard from lately.
     pub(super) vitals: BTreeMap<u64, Vitals>,
     pub(super) is_commit_stalled: bool,
     pub(super) is_apply_stalled: bool,

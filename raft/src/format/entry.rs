@@ -28,10 +28,10 @@ const BLANK: u8 = 0;
 const COMMAND: u8 = 1;
 const MEMBERSHIP: u8 = 2;
 
-/// Format, kind, term, leader, index.
+/// The size of an entry's header: its format, kind, term, leader id and index.
 const HEAD_BYTES: usize = 2 + 3 * 8;
 
-/// The leader's time, in front of a command.
+/// The size of the leader's timestamp, which precedes a command.
 const TIME_BYTES: usize = 8;
 
 /// An entry with its bytes; cheap to clone.
@@ -53,7 +53,7 @@ impl Entry {
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, DecodeError> {
         let error = |what: &str| DecodeError::malformed(format!("log entry: {what}"));
         let newer = |what: String| DecodeError::Newer { what: format!("a log entry of {what}") };
-        // The format first: it says what the rest looks like.
+        // Check the format byte first, because it determines the layout of the rest.
         match bytes.first() {
             None => return Err(error("no bytes at all")),
             Some(&FORMAT) => {}

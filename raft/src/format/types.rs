@@ -13,7 +13,7 @@ use bytes::Bytes;
 pub(crate) struct Proposal {
     /// The leader's clock, in ms; apply clamps it.
     pub(crate) now: i64,
-    /// See [`crate::store::command`].
+    /// The encoded command. See [`crate::store::command`].
     pub(crate) command: Bytes,
 }
 

@@ -53,7 +53,8 @@ pub(crate) async fn reply(
     }
 }
 
-/// Does the step that a damaged node asks for, and returns the members with its place among them.
+/// Performs the repair step that a damaged node requests. Returns the members, along with the caller's
+/// member id if it has one.
 async fn carry_out(
     core: &Arc<Core>,
     request: &RepairRequest,
@@ -79,8 +80,9 @@ async fn carry_out(
     }
 }
 
-/// Records the damage of member `id` for the alarm, and compares what it remembers with this node's
-/// data. Returns `false` if this node is out of date, or if the member has entries that it has lost.
+/// Records the damage of member `id` for the alarm, and compares what that member remembers with this
+/// node's data. Returns `false` if this node is out of date, or has lost entries that the member has
+/// committed.
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
     let is_current = core.memory.compare(id, &PeerState { reported, ..PeerState::default() });

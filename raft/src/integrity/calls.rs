@@ -35,7 +35,7 @@ pub(crate) struct Call<'a> {
     pub(crate) options: &'a Options,
     pub(crate) roster: &'a Roster,
     pub(crate) damage: Option<(DamageKind, String)>,
-    /// The committed mark of its log, if that was read.
+    /// The last committed entry according to the damaged node's log, if that could be read.
     pub(crate) committed: Option<LogId>,
 }
 

@@ -20,7 +20,8 @@ use crate::recovery::damage::{DamageRecord, Stage};
 
 /// The least time between two repairs of a node. A disk that fails more often should be replaced.
 const REPAIR_PAUSE_MS: i64 = 24 * 3_600_000;
-/// How long a node reads its files after an I/O error. A failing disk may not answer at all.
+/// The time limit for searching the node's files for unreadable blocks after an I/O error. A failing
+/// disk may not respond at all.
 const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
@@ -52,7 +53,8 @@ async fn record_failure(core: &Core) -> bool {
     let Some(kind) = core.fatal.damage() else { return false };
     let record = record(&core.options, (kind, reason), core.roster(), now_ms);
     if kind != DamageKind::Corrupt {
-        // These kinds may leave no other trace, so they are recorded before anything else is done.
+        // Damage other than corruption may leave no other trace, so it is recorded before anything else
+        // is done.
         save(&core.options, &record);
         // Also mark the identity as diverged, because earlier releases do not know the damage record.
         core.forbid_restart(IdentityState::Diverged);
@@ -125,8 +127,9 @@ async fn after_io_error(options: &Options, roster: Roster, now_ms: i64) -> bool 
     may_repair(options, &record).await && save(options, &record)
 }
 
-/// Decides whether a node whose id was removed should start over instead of exiting, and records that.
-/// It should if a repair is under way, or if its disk was set back to a time before its last repair.
+/// Decides whether a node whose id was removed should restart and rejoin instead of exiting, and records
+/// that. It should if a repair is under way, or if its disk was rolled back to a time before its last
+/// repair.
 async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     if !options.repair {
         return false;
@@ -157,7 +160,7 @@ async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
     repairs && is_recorded
 }
 
-/// Returns whether the node may repair this damage. If not, tells its peers and its log why.
+/// Returns whether the node may repair this damage. If not, logs the reason and reports it to the peers.
 pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool {
     let Some(why_not) = why_not_repairable(options, record).await else { return true };
     let page = if record.kind == DamageKind::Conflict {
@@ -171,7 +174,7 @@ pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool
     false
 }
 
-/// Returns the condition of a repair that this node does not meet, if there is one.
+/// Returns the reason why this node must not repair itself, or `None` if it may.
 pub(crate) async fn why_not_repairable(
     options: &Options,
     record: &DamageRecord,

@@ -15,8 +15,8 @@ use crate::network::protocol::{AdminRequest, RepairRequest};
 
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// Records the call of a damaged node, unless it was never a member or has been given up. `member_id` is
-/// its id if it is still a member.
+/// Records that a damaged node is rejoining, unless it was never a member or an operator has removed it.
+/// `member_id` is its id if it is still a member.
 pub(super) async fn record(core: &Arc<Core>, request: &RepairRequest, member_id: Option<u64>) {
     let Some(old_id) = member_id.or(old_id(core, request)) else { return };
     let Some((_, reason)) = request.damage.clone() else { return };
@@ -28,7 +28,8 @@ pub(super) async fn record(core: &Arc<Core>, request: &RepairRequest, member_id:
     core.memory.record_rejoining(Rejoining { old_id, name, peer, reason });
 }
 
-/// Returns the member id that the caller had. An id of another history says nothing about this one.
+/// Returns the member id that the caller had, or `None` if that id is from another cluster or
+/// incarnation, and so means nothing here.
 pub(super) fn old_id(core: &Core, request: &RepairRequest) -> Option<u64> {
     if request.cluster == core.roster().cluster { request.node_id } else { None }
 }
@@ -44,7 +45,8 @@ pub(super) async fn is_given_up(core: &Arc<Core>, name: &str, old_id: u64) -> Op
     search.await.ok()?.ok()
 }
 
-/// Periodically forgets the nodes that need no repair any more, were replaced, or were given up.
+/// Periodically forgets the nodes that no longer need a repair, were replaced, or were removed by an
+/// operator.
 pub(crate) async fn forget_finished(core: Arc<Core>) {
     loop {
         core.next_period(PERIOD).await;
@@ -62,8 +64,9 @@ pub(crate) async fn forget_finished(core: Arc<Core>) {
     }
 }
 
-/// Until its repair has finished, has this node removed again if an operator gave up its old member id.
-/// That request may have come just before the node joined, too late for its peers to turn it away.
+/// While this node's repair is unfinished, asks the leader to remove the node again if an operator has
+/// removed its old member id. The operator may have done so just before the node rejoined, too late for
+/// its peers to refuse it.
 pub(crate) async fn leave_if_given_up(core: Arc<Core>, old_id: u64) {
     while core.health.repair.lock().is_some() {
         if is_given_up(&core, &core.options.name, old_id).await == Some(true) {

@@ -45,8 +45,9 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         return Ok(Some(record));
     }
     let _lock = dir::take_lock(&*disk, &path)?;
-    // An operator may have removed the node while it was down. If it has its new id, it learns that
-    // as any member does, and the earlier stages ask the peers anyway.
+    // An operator may have removed the node while it was down, so ask the peers. That is not needed in
+    // the earlier stages, which ask anyway, or once the node has its new id and learns of a removal like
+    // any member.
     let has_no_id = record.stage == Stage::Joining && DataDir::is_vacant_on(&*disk, &path)?;
     if record.stage == Stage::Moving || has_no_id {
         wait_for(RepairStep::Confirm, options, &record).await?;
@@ -56,7 +57,8 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
             if record.kind != DamageKind::Corrupt || dir::read_identity(&*disk, &path).is_err() {
                 return Err(StartError::Failed { code: exit::CORRUPT, reason: record.reason });
             }
-            // The operator may have put the file right. If not, this start finds the damage again.
+            // The operator may have fixed the damaged file, so drop the record. If not, this start finds
+            // the damage again.
             DamageRecord::remove(&*disk, &path)?;
             return Ok(None);
         }
@@ -81,7 +83,8 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         record.stage = Stage::Joining;
         record.write(&*disk, &path)?;
     }
-    // A learner may have been on its way to becoming a voter.
+    // A former learner stays a learner, unless its join settings say that it was going to become a
+    // voter.
     let as_learner =
         record.roster.is_learner() && options.join.as_ref().is_none_or(|it| it.as_learner);
     if !as_learner {
@@ -99,8 +102,8 @@ pub(crate) async fn watch_joining(options: &Options, record: Option<&DamageRecor
     let Some(record) = record else { return std::future::pending().await };
     loop {
         tokio::time::sleep(JOIN_REPORT_PERIOD).await;
-        // A call may arrive just after the node has joined. Peers forget only this kind of damage once
-        // the new member reports to them.
+        // Report the damage as `Corrupt`, because this call may arrive just after the node has joined.
+        // That is the only kind of damage that peers clear once the new member reports to them.
         let damage = Some((DamageKind::Corrupt, options.starting.reason()));
         let call = Call { options, roster: &record.roster, damage, committed: None };
         call.report().await;
@@ -144,8 +147,8 @@ async fn watch_copy(core: &Core) {
             has_warned = false;
             continue;
         }
-        // Without a log this node knows no members, so it would never hear of its own removal. A
-        // member that is called says so, which stops the node.
+        // Without a log this node knows no members, so it would never learn that it was removed. Call
+        // the members: if it was removed, their response says so, which stops the node.
         for (id, address) in members.iter().filter(|(_, it)| it.name != core.options.name) {
             let member = core.pool.unshared(*id, &address.clone().into_raft());
             drop(member.call(Request::Clock, core.options.rpc_timeout).await);

@@ -14,7 +14,8 @@ use crate::interface::mode::Activity;
 const PERIOD: Duration = Duration::from_secs(1);
 /// The speed of a scrub. It does not disturb a sale, and is enough for 675 GiB a day.
 const BYTES_PER_SECOND: u64 = 8 << 20;
-/// Old files may hold customers who were erased since, so they are kept no longer than backups.
+/// How long the files that a repair moved aside are kept. They may hold customers who were erased since,
+/// so they are kept no longer than backups.
 const QUARANTINE_MS: i64 = 14 * 24 * 3_600_000;
 
 /// Runs a scrub after the start and then at each interval, and deletes expired files of repairs.

@@ -27,13 +27,15 @@ use crate::interface::fatal::DamageKind;
 use crate::interface::mode::Mode;
 use crate::network::memory::LoneStart;
 
-/// How long the start waits for the first search.
+/// How long startup waits for the first search for backups and archived logs that are newer than this
+/// node's data.
 const SEARCH_TIME: Duration = Duration::from_secs(10);
-/// The pause between later searches doubles from the first of these to the second.
+/// The pause between searches for newer backups starts at `PAUSE_MIN` and doubles up to `PAUSE_MAX`.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(8);
 
-/// A backup, or the end of a file of the log archive.
+/// A revision that is known to have existed: that of a backup, or the last one in a file of the log
+/// archive.
 struct SavedState {
     revision: u64,
     /// The log time at that revision, or a later time, in ms since 1970.
@@ -68,8 +70,8 @@ pub(crate) async fn check(core: &Arc<Core>) -> Result<(), Error> {
     close_if_lost(core, &found)
 }
 
-/// Records this start, and repeats the search until it closes the shop. Does nothing more once the node
-/// is not the only voter.
+/// Records this start, and keeps searching the backups and the log archive until it finds data that this
+/// node has lost, which closes the shop. Stops searching once the node is not the only voter.
 pub(crate) async fn keep_checking(core: Arc<Core>) {
     if applies(&core).await {
         tokio::join!(record_start(&core), search_repeatedly(&core));
@@ -92,7 +94,8 @@ async fn search_repeatedly(core: &Arc<Core>) {
     }
 }
 
-/// Waits until this process has applied a command that was made after its start, and remembers where.
+/// Waits until this process has applied a command that was proposed after its start, and records the
+/// revision and log time reached.
 async fn record_start(core: &Arc<Core>) {
     let ended_at = core.clearance.index_at_start;
     let started_at = core.clock.now();
@@ -107,7 +110,8 @@ async fn record_start(core: &Arc<Core>) {
     drop(positions::save(core).await);
 }
 
-/// Returns whether this node is the only voter, and has a place to search.
+/// Returns whether this node is the only voter, and has a backup directory or a log archive to compare
+/// its data with.
 async fn applies(core: &Core) -> bool {
     let Options { backup_dir, archive, .. } = &core.options;
     if (backup_dir.is_empty() && archive.dir.is_empty()) || armed(Bug::LaterBackupIgnored) {
@@ -119,7 +123,8 @@ async fn applies(core: &Core) -> bool {
     voters.await.is_ok_and(|voters| voters == [core.id()])
 }
 
-/// Closes the shop and records that, if this node has lost any of these states.
+/// Closes the shop and records that, if any backup or archive file in `found` holds revisions that this
+/// node has lost.
 fn close_if_lost(core: &Core, found: &[SavedState]) -> Result<(), Error> {
     let last = core.log.last_index().unwrap_or(0).max(core.applied.get());
     let starts = core.memory.lone_starts();
@@ -188,8 +193,8 @@ fn backups(dir: &str, own: &Identity) -> io::Result<Vec<SavedState>> {
     Ok(found)
 }
 
-/// Lists the files of this node's history in the log archive. Its end alone would not do, because the node
-/// may have added files behind those of the entries that it lost.
+/// Lists all files of this cluster incarnation in the log archive. The last file alone is not enough,
+/// because the node may have written newer files after those that hold the entries it lost.
 fn archive_files(dir: &str, own: &Identity) -> Result<Vec<SavedState>, Error> {
     let archive = Archive::open(Path::new(dir), &own.cluster_uuid, own.incarnation, None)?;
     let name: Arc<str> = format!("the log archive {dir}").into();

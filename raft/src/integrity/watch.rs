@@ -15,7 +15,8 @@ use crate::interface::status::DATA_DAMAGED;
 use crate::network::protocol::RepairStep;
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// Long enough for the other nodes to notice that they have lost their files too.
+/// How long a node that lost its files waits before it asks its peers for a majority. It gives them time
+/// to notice if they have lost their files too.
 const PEER_PAUSE: Duration = Duration::from_secs(2);
 
 /// Checks the node's open files every second. Once one is lost, quarantines the node,

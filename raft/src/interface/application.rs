@@ -8,13 +8,14 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Command, Millis, Outcome};
 use firstcome_storage::query::ReadView;
 
-/// An answer without a log entry, and how current the rows must be that it was read from.
+/// An answer to a command that needs no log entry. The variant says how fresh the rows behind the answer
+/// must be.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum EarlyAnswer {
-    /// It may be given from rows up to 200 ms old, although they may have changed since.
+    /// An answer that may come from rows up to 200 ms old, although they may have changed since.
     FromRecent(Outcome),
-    /// It may be given only if the rows show everything that was decided before the command came: a
-    /// linearizable read.
+    /// An answer that needs a linearizable read: the rows must show everything that was decided before
+    /// the command arrived.
     FromCurrent(Outcome),
 }
 

@@ -37,15 +37,17 @@ pub fn storage_exit_code(error: &Error) -> i32 {
 pub enum DamageKind {
     /// A file is damaged or gone.
     Corrupt,
-    /// The node has less than it has told its peers, so it must never vote again.
+    /// The node has lost a vote or log entries that it had reported to its peers, so it must never vote
+    /// again.
     Forgotten,
-    /// Its committed entries differ from those of a later leader. It may hold the only true copy.
+    /// The node's committed entries differ from those of a later leader. It may hold the only correct
+    /// copy.
     Conflict,
-    /// It is the only voter, and a backup or its log archive is ahead of its log.
+    /// The node is the only voter, and a backup or the log archive is newer than its log.
     Stale,
 }
 
-/// Shared slot; the first failure stays.
+/// A shared slot that holds the node's first fatal error. Later errors are ignored.
 #[derive(Clone, Default)]
 pub(crate) struct FatalErrorSlot(Arc<Slot>);
 

@@ -12,11 +12,13 @@ pub enum Mode {
     Stopping,
     /// An operator has taken it out of service.
     Drained,
-    /// It has stopped taking part because of its files. It may hold the last copy.
+    /// The node has stopped taking part in Raft, because its files are damaged or gone. It may hold the
+    /// last copy of the data.
     Quarantined,
-    /// It is, or may still turn out to be, the copy of a member that runs elsewhere.
+    /// The node is a clone of a member that runs elsewhere, or that has not been ruled out yet.
     Cloned,
-    /// It reaches no leader that commits, or has just given up leadership over a fault.
+    /// The node cannot reach a leader that is able to commit, or has just stepped down because of a
+    /// fault.
     Leaderless,
     /// It is far behind in applying entries.
     Lagging,
@@ -24,17 +26,18 @@ pub enum Mode {
     CatchingUp,
     /// It belongs to a new cluster that is still waiting for some of its nodes.
     Forming,
-    /// It has joined, for the first time or for a repair, and has yet to get its vote.
+    /// The node has joined, for the first time or after a repair, and is waiting to become a voter.
     Repairing,
-    /// It has found that a later state of the shop exists.
+    /// The node has found that newer data of the shop exists elsewhere.
     Stale,
-    /// Its rows say that they were restored or are out of date, and the shop was not reopened.
+    /// The stored data is marked as restored or out of date, and the shop has not been reopened yet.
     OnHold,
     /// The voters' state hashes differ, and none has a majority.
     Disputed,
-    /// It is a new leader, and the application is still comparing its data with the bucket.
+    /// The node is a new leader, and the application is still comparing its data with the backup bucket.
     Comparing,
-    /// The bucket has not answered since the whole shop started, so another shop may have replaced it.
+    /// The backup bucket has not answered since the whole cluster started, so another cluster may have
+    /// replaced this one.
     Unconfirmed,
 }
 
@@ -53,7 +56,7 @@ pub enum Activity {
     RunTimers,
     /// Sending mail and webhooks and moving money, while it leads.
     RunEffects,
-    /// Making the refunds that no person has asked for, on top of [`Self::RunEffects`].
+    /// Making automatic refunds, which no person has requested. This also needs [`Self::RunEffects`].
     RefundUnasked,
     /// Saving scheduled backups.
     BackUp,
@@ -90,16 +93,18 @@ impl Mode {
             Self::Stopping => &[TakeTraffic, Write, RunTimers],
             // A node that is being repaired must count as healthy, or it could never be promoted.
             Self::Drained | Self::Forming | Self::Repairing => &[TakeTraffic],
-            // These still back up, because their data may be all that is left.
+            // Nodes in these modes still make backups, because their data may be all that is left.
             Self::Quarantined | Self::Leaderless | Self::CatchingUp => {
                 &[TakeTraffic, CountAsHealthy, Serve]
             }
             Self::Cloned => &[TakeTraffic, CountAsHealthy, Serve, BackUp, DeleteBackups],
             // A lagging node still serves browsers, because under load all nodes lag and none would be left.
             Self::Lagging => &[TakeTraffic, CountAsHealthy],
-            // These three take traffic, because admins must reach the shop to open it again.
+            // Stale, on-hold and disputed nodes still take traffic, because admins must reach the shop
+            // to reopen it.
             Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],
-            // The rules themselves stop sales and timers, so that all nodes decide the same.
+            // On hold, the domain rules stop sales and timers instead of this table, so that all nodes
+            // decide the same.
             Self::OnHold => &[RunEffects, DeleteBackups],
             Self::Disputed => &[Write],
             Self::Comparing => &[RunTimers, RunEffects],

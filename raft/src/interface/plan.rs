@@ -26,7 +26,8 @@ pub enum MembershipChange {
         /// The learner.
         new: u64,
     },
-    /// It fails its readiness check and does not lead, but still votes and serves.
+    /// The member is taken out of service: it fails its readiness check and does not lead, but still
+    /// votes and serves requests.
     Drain(u64),
     /// The member is no longer drained, so it passes its readiness check again.
     Undrain(u64),
@@ -50,7 +51,8 @@ impl MembershipChange {
 pub struct Quorum {
     /// The total number of voters.
     pub voters: usize,
-    /// Those that answer, are ready, keep up and are not drained: a drained one is about to be stopped.
+    /// The number of voters that answer, are ready, keep up and are not drained. A drained voter is
+    /// about to be stopped.
     pub available: usize,
 }
 
@@ -110,8 +112,8 @@ impl ClusterStatus {
         let after = self.count(Some(change));
         let is_harmless = match change {
             MembershipChange::Undrain(_) => true,
-            // Draining a voter is checked even if it is drained already, because success means that
-            // it may be stopped.
+            // Draining a voter is checked even if it is drained already, because success means that it
+            // is safe to stop that voter.
             MembershipChange::Drain(_) => member.role == MemberRole::Learner,
             _ => after == before,
         };
@@ -193,8 +195,8 @@ impl ClusterStatus {
             let is_drained = match change {
                 Some(Drain(id)) if id == member.id => true,
                 Some(Undrain(id)) if id == member.id => false,
-                // When removing a damaged member, count drained voters as available:
-                // it could not stand in for them anyway.
+                // When removing a damaged member, count drained voters as available, because the damaged
+                // member could not stand in for them anyway.
                 Some(Remove(id)) if self.member(id).is_ok_and(is_damaged) => false,
                 _ => member.is_drained(),
             };

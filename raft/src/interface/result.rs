@@ -59,10 +59,10 @@ pub(crate) fn outcome_unknown() -> Failure {
 pub struct Reply {
     /// The answer.
     pub outcome: Outcome,
-    /// The stamp that decided it (of the first execution for a replay); for an early refusal the
-    /// revision and log time that were read.
+    /// The revision and log time of the entry that decided the command, which for a replay is its first
+    /// execution. For a refusal without a log entry, those of the state that was read.
     pub decided: Stamp,
-    /// Whether it came from a receipt.
+    /// Whether the outcome was replayed from an earlier request with the same idempotency key.
     pub replayed: bool,
     /// Whether it is a refusal answered from applied state, without a log entry.
     pub early: bool,
@@ -83,25 +83,25 @@ pub enum StartError {
         #[source]
         source: std::io::Error,
     },
-    /// Bootstrap found nodes that already hold data (76).
+    /// Bootstrap found nodes that already hold data (exit code 76).
     #[error("cannot bootstrap: {0}")]
     Bootstrap(String),
-    /// The cluster does not take this node (76).
+    /// The cluster refuses this node (exit code 76).
     #[error("cannot join through {0}")]
     Join(String),
-    /// The master key of this node is not that of its peers (78).
+    /// This node's master key differs from that of its peers (exit code 78).
     #[error(
         "all nodes of a cluster need the same master key; {0}; copy the key file of one node to all \
          others"
     )]
     Key(String),
-    /// A certificate of this node or a peer does not fit (78).
+    /// A certificate of this node or of a peer is not accepted (exit code 78).
     #[error("{0}")]
     Certificate(String),
-    /// The settings contradict each other (78).
+    /// The settings contradict each other (exit code 78).
     #[error("invalid settings: {0}")]
     Settings(String),
-    /// The node was removed from its cluster (77).
+    /// The node was removed from its cluster (exit code 77).
     #[error("this node was removed from the cluster")]
     Removed,
     /// The disk failed, or what is on it is damaged, while Raft read it.
@@ -112,10 +112,11 @@ pub enum StartError {
         /// What failed.
         reason: String,
     },
-    /// The data is damaged, and the next start will repair it. The process should start over (75).
+    /// The data is damaged, and the next start will repair it. The process should be restarted (exit
+    /// code 75).
     #[error("{0}")]
     RepairDue(String),
-    /// openraft refused to start (70).
+    /// openraft refused to start (exit code 70).
     #[error("raft cannot start: {0}")]
     Raft(String),
 }

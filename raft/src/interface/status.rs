@@ -14,7 +14,7 @@ pub enum MemberRole {
     /// Counts for majorities.
     #[default]
     Voter,
-    /// Follows only.
+    /// Receives the log, but does not vote.
     Learner,
 }
 
@@ -37,21 +37,24 @@ pub struct Member {
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
     pub report: Option<NodeReport>,
-    /// Its progress and links; `None` if nothing was heard of it lately, or its release sends none.
+    /// The member's log progress and link states; `None` if it was not heard from lately, or its release
+    /// does not send them.
     pub vitals: Option<Vitals>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
-    /// What it has found wrong with itself, as descriptions by name. Unlike the report, this can gain
-    /// entries without a new peer protocol. For a member that did not answer, it holds only the damage
-    /// that the member reported when it left.
+    /// The faults that the member has found in itself, as descriptions by name. Unlike `report`, this
+    /// can gain entries without a new peer protocol. For a member that did not answer, it holds only the
+    /// damage that the member reported when it left.
     pub conditions: BTreeMap<String, String>,
 }
 
 /// The condition of a node that cannot tell whether its clock is right, and so cannot be elected.
 pub const CLOCK_UNDECIDED: &str = "clock_undecided";
-/// The condition of a node that has found the same member in another process, and serves nobody.
+/// The condition of a node that has found another process running as the same member, and so serves no
+/// requests.
 pub const CLONED: &str = "cloned";
-/// The condition of a container that has found a founder with the log of another shop or history.
+/// The condition of a node that has found one of the configured founding nodes outside its cluster, with
+/// the log of another shop or incarnation.
 pub const SECOND_SHOP: &str = "second_shop";
 
 /// The condition of a member that takes no part, because its data is damaged or out of date.
@@ -67,14 +70,15 @@ pub const PROMOTION_BLOCKED: &str = "promotion_blocked";
 /// The condition of a node that has skipped a command whose rule failed.
 pub const COMMAND_SKIPPED: &str = "command_skipped";
 
-/// What a member says about the care of its files. Part of the peer protocol.
+/// A member's report on the checksum scrubs and repairs of its files. Part of the peer protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct DiskReport {
     /// When it last finished reading all its files; `None` if it has not since it started.
     pub scrubbed_at: Option<Millis>,
     /// When it last repaired itself, for as long as it keeps the old files.
     pub repaired_at: Option<Millis>,
-    /// Whether it repairs itself; `None` if it cannot, because it has a certificate file.
+    /// Whether the member repairs damaged data by itself; `None` if it cannot, because its certificate
+    /// file ties it to its member id.
     pub repairs: Option<bool>,
 }
 
@@ -119,11 +123,11 @@ pub struct NodeReport {
     pub last: u64,
     /// If it leads: how long ago it heard from each member.
     pub heard: BTreeMap<u64, Duration>,
-    /// See [`crate::MembershipChange::Drain`].
+    /// Whether the member is taken out of service. See [`crate::MembershipChange::Drain`].
     pub is_drained: bool,
     /// Whether its clock is within `clock.max` of the voters' median.
     pub is_clock_fit: bool,
-    /// Its clock minus that median; 0 until the clocks were compared.
+    /// How many ms the member's clock is ahead of the voters' median; 0 until the clocks were compared.
     pub clock_offset_ms: i64,
     /// How far log time is ahead of its clock; 0 if it is not.
     pub log_time_ahead_ms: i64,
@@ -151,14 +155,14 @@ pub struct NodeReport {
     pub archive_error: Option<String>,
     /// Its files of the order archive.
     pub order_archive: OrderArchiveStatus,
-    /// See [`crate::Node::update_status`].
+    /// The embedding program's part of the report. See [`crate::Node::update_status`].
     pub notes: ApplicationStatus,
 }
 
 /// The certificates that a node uses.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct TlsReport {
-    /// Its own, and the authorities that it trusts.
+    /// The node's own certificates, and those of the authorities that it trusts.
     pub certificates: Vec<CertificateInfo>,
     /// Why the node could not load the certificates that are now in its files.
     pub errors: Vec<String>,
@@ -250,7 +254,7 @@ pub struct OrderArchiveStatus {
 pub struct ApplicationStatus {
     /// When it made its newest scheduled backup.
     pub backup_at: Option<Millis>,
-    /// When it will have missed two backups; `None` if it has no schedule.
+    /// The time at which the node will have missed two scheduled backups; `None` if it has no schedule.
     pub backup_stale_at: Option<Millis>,
     /// Its latest starts since its last clean shutdown.
     pub starts: Vec<Millis>,
@@ -277,9 +281,10 @@ pub struct ClusterStatus {
     pub revision: u64,
     /// The feature level.
     pub level: u16,
-    /// Whether the other members were not asked.
+    /// Whether this status comes from this node alone, without asking the other members.
     pub is_local: bool,
-    /// See [`crate::Application::restored_to`].
+    /// The log time that a restore or recovery rolled the data back to, until an operator acknowledges
+    /// it. See [`crate::Application::restored_to`].
     pub restored_to: Option<Millis>,
     /// How far the test clock was advanced, if this node does not follow it; otherwise 0.
     pub ignored_ahead_ms: i64,

@@ -22,7 +22,7 @@ pub struct Vitals {
     pub committed: u64,
     /// The last index that it has applied.
     pub applied: u64,
-    /// How its calls reach each other member, by id.
+    /// The state of this member's link to each other member, by id.
     pub links: BTreeMap<u64, Link>,
 }
 
@@ -73,7 +73,8 @@ pub struct LeaderChange {
     pub leader: String,
     /// Its term.
     pub term: u64,
-    /// Whether the previous leader transferred leadership; otherwise it was lost.
+    /// Whether the previous leader transferred leadership, as opposed to failing or becoming
+    /// unreachable.
     pub is_transfer: bool,
     /// Whether this node was away at the time, and so may have missed that it was a transfer.
     pub was_missed: bool,

@@ -34,7 +34,7 @@ use crate::write::propose;
 /// How long a request is retried while leadership moves.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The only refusal that is temporary.
+/// The message of the only refusal that is temporary: another membership change is under way.
 pub(crate) const BUSY: &str = "another change of voters is under way; ask again";
 
 fn rejected(reason: impl Into<String>) -> PeerError {
@@ -123,7 +123,8 @@ pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u
     executed.await.unwrap_or(Err(PeerError::Unknown))
 }
 
-/// Who requests a change. Requests of staff are in the audit log already.
+/// Who requests a membership change. Requests by staff are already in the audit log, while a node's own
+/// must be added.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Initiator {
     Staff,
@@ -171,8 +172,9 @@ async fn change(
     match changed {
         Ok(_) => Ok(()),
         Err(openraft::errors::RaftError::APIError(error)) => match error {
-            // If the membership has changed by now, only the second step failed, and it may still
-            // happen. A new leader accepts no change until it has committed an entry of its own.
+            // If the membership has changed by now, only the second step of the joint change failed, and
+            // it may still happen, so the outcome is unknown. `UncommittedLeaderLog` means that a new
+            // leader has yet to commit an entry of its own, and accepts no change until then.
             ClientWriteError::ForwardToLeader(_)
             | ClientWriteError::ChangeMembershipError(UncommittedLeaderLog(_)) => {
                 let unchanged = core.membership().log_id() == seen.log_id();
@@ -207,8 +209,8 @@ pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
     let stays =
         seen.membership().get_joint_config().last().is_some_and(|half| half.contains(&core.id()));
     let finished = if stays {
-        // The log does not say whether a voter is being demoted or removed. It stays as a learner,
-        // because a removal can be repeated but not undone.
+        // The log does not say whether the outgoing voter is being demoted or removed. Keep it as a
+        // learner, because a removal can be requested again but cannot be undone.
         change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::new()), true).await
     } else {
         // A leader that is being removed steps down; the next leader finishes the change.

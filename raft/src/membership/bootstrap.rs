@@ -42,8 +42,8 @@ const ROUND_PAUSE: Duration = Duration::from_millis(150);
 /// Every this many rounds the log says which nodes are missing.
 const ROUNDS_PER_LINE: u32 = 20;
 
-/// A file in the data directory of a cluster that was formed in the place of another. It says why the
-/// node stopped, and keeps it from starting again.
+/// The marker file of a node that has bootstrapped a second cluster by mistake. It says why the node
+/// stopped, and keeps it from starting again.
 const FORMED_TWICE: &str = "FORMED-TWICE";
 
 pub(super) fn identity(uuid: &str, incarnation: u32, node_id: u64, name: &str) -> Identity {
@@ -58,7 +58,7 @@ pub(super) fn identity(uuid: &str, incarnation: u32, node_id: u64, name: &str) -
     }
 }
 
-/// Creates the data directory. `is_founding` says that the node is one of a new cluster.
+/// Creates the data directory. `is_founding` says that the node is an initial member of a new cluster.
 fn create(
     options: &Options,
     identity: &Identity,
@@ -475,8 +475,8 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
         return;
     }
     let is_unclaimed = || core.read(|rows| core.application.is_unclaimed(rows)) == Ok(true);
-    // A node that has just started or joined may not know yet that the shop is claimed, so linearize.
-    // If that fails, the peer calls again.
+    // A node that has just started or joined may not know yet that the shop has an admin, so confirm
+    // with a linearizable read. If that fails, the peer's next call repeats the check.
     if !is_unclaimed() || read_index::linearize(core).await.is_err() || !is_unclaimed() {
         return;
     }

@@ -22,14 +22,15 @@ use crate::network::tls::PeerKeys;
 const PERIOD: Duration = Duration::from_secs(3);
 /// How often a node that has just started looks whether Raft has loaded the list of members.
 const START_PERIOD: Duration = Duration::from_millis(5);
-/// The longest wait for the application's search, which normally ends within a second.
+/// The longest wait for the application to search for a running host that this node was cloned from. The
+/// search normally ends within a second.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
 /// How long [`cluster_at`] waits for each step of its call.
 const CALL_TIME: Duration = Duration::from_secs(3);
 
-/// Periodically checks whether this node is a clone of a running host, and if so bars it from
-/// leading and returns. A node with data starts out barred, until the first check passes. Without
-/// `has_peer_port`, only the application's search counts.
+/// Periodically checks whether this node is a clone of a running host, and if so bars it from leading
+/// and returns. A node with data starts out barred, until the first check passes. Without
+/// `has_peer_port`, the node cannot probe its own address, and relies on the application's check alone.
 pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     let probe = || async { if has_peer_port { original(&core).await } else { None } };
     let is_alone = is_alone(&core).await;
@@ -88,7 +89,8 @@ async fn original(core: &Core) -> Option<String> {
         return None;
     }
     let address = &seen.get_node(&core.id())?.peer;
-    // A snapshot of a running machine copies its memory too, so a nonce is never used twice.
+    // Use a new nonce for each probe, because a clone made from a snapshot of a running machine has a
+    // copy of its memory.
     let nonce = uuid::Uuid::new_v4().as_u64_pair().1;
     core.health.set_probe_nonce(nonce);
     let keys = &core.options.peer_keys;

@@ -33,8 +33,8 @@ use crate::network::protocol::{BootstrapReply, BootstrapRequest, RepairStep, Ros
 use crate::recovery::damage::{DamageRecord, Stage};
 
 const ROUND_PAUSE: Duration = Duration::from_millis(250);
-/// How long all founders must be empty before a shop is formed. The members of a shop call each other
-/// several times in this period.
+/// How long all configured founding nodes must be without data before they form a new shop. The members
+/// of a running shop call each other several times in this period.
 const EMPTY_TIME: Duration = Duration::from_secs(5);
 /// How long a member must be silent before it is replaced. Its container may only be restarting.
 const SILENCE_TIME: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ const SILENCE_TIME: Duration = Duration::from_secs(10);
 const LOG_PERIOD: Duration = Duration::from_mins(1);
 const LOST: &str = "its data directory is empty, as after the loss of its disk";
 
-/// The result of one round of questions.
+/// The result of one round of probing the configured founding nodes.
 enum Round {
     /// The data directory has an identity now, or the record of a repair.
     Done,
@@ -52,11 +52,12 @@ enum Round {
 
 /// What the founders have answered.
 enum Founders {
-    /// One of them is a member of a shop.
+    /// One of the founding nodes is a member of a running shop.
     Shop,
-    /// None of them is, but a member of a shop is at this peer address.
+    /// No founding node is a member of a shop, but there is a member at this peer address.
     Elsewhere(String),
-    /// None has a log. If forming was interrupted, some already have this cluster id.
+    /// No founding node has a log. If forming the cluster was interrupted, some already have this
+    /// cluster id.
     Empty(Option<String>),
     /// The answers are not conclusive yet, for the given reason.
     Unknown(String),
@@ -97,7 +98,8 @@ struct EmptyNode<'a> {
     announced: Mutex<Option<(Instant, String)>>,
     /// Since when all founders have answered that they are empty.
     vacant_since: Mutex<Option<Instant>>,
-    /// A member that has called during that time. It is no founder, so nothing would show its silence.
+    /// The id of a member that called while all founding nodes were empty. It is not a founding node, so
+    /// the probes cannot tell whether it has stopped since.
     survivor: Mutex<Option<u64>>,
     /// Whether a running shop was found in the latest round.
     has_seen_shop: Mutex<bool>,
@@ -152,8 +154,8 @@ impl EmptyNode<'_> {
         Some(peer)
     }
 
-    /// Returns the id of a member of a shop that has called this node within [`EMPTY_TIME`], or at any
-    /// time if it is no founder.
+    /// Returns the id of a shop's member that has called this node within [`EMPTY_TIME`], or at any time
+    /// if that member is not one of the founding nodes.
     fn recent_caller(&self) -> Option<u64> {
         if armed(Bug::SurvivorsCallIgnored) {
             return None;
@@ -238,7 +240,8 @@ impl EmptyNode<'_> {
         for (id, Peer { name, peer, .. }, reply) in replies {
             match reply {
                 Ok(BootstrapReply::Taken { initialized: true, .. }) => return Founders::Shop,
-                // Match only the expected id. A founder with a different id has just joined a running shop.
+                // Only the expected id means an interrupted attempt to form the cluster. A founding node
+                // with a different id has just joined a running shop.
                 Ok(BootstrapReply::Taken { cluster_uuid, node_id, .. })
                     if node_id == id && cluster.as_ref().is_none_or(|it| *it == cluster_uuid) =>
                 {
@@ -369,8 +372,9 @@ impl EmptyNode<'_> {
         Ok(Round::Wait("it is joining the running shop".to_owned()))
     }
 
-    /// Begins a repair once the member that this node was has been silent for long enough. Until then it
-    /// tells the other members what it waits for, which raises their alarm.
+    /// Begins a repair, which replaces this node's former member id, once that member has been silent
+    /// for long enough. Until then, tells the other members what this node waits for, which raises their
+    /// alarm.
     async fn replace(&self, roster: Roster, silent_since: Instant) -> Result<Round, StartError> {
         let options = self.options;
         let damage = (DamageKind::Corrupt, LOST.to_owned());
@@ -396,8 +400,8 @@ impl EmptyNode<'_> {
         dir::keep_vacant(&*options.disk, &options.data_dir)?;
         DamageRecord { stage: Stage::Leaving, ..record.clone() }
             .write(&*options.disk, &options.data_dir)?;
-        // The record of a learner's intended role was lost with its disk. If the shop lacks a voter,
-        // this node was on its way to becoming that one.
+        // The record of whether this learner was meant to become a voter was lost with its disk. Assume
+        // that it was if the cluster has fewer than three voters, or an even number.
         let voters = record.roster.voters.len();
         if voters < 3 || voters.is_multiple_of(2) {
             promotion::intend(options, AwaitedVote::Regained)?;

@@ -16,15 +16,16 @@ use crate::interface::fatal::exit;
 use crate::interface::status::SECOND_SHOP;
 use crate::network::protocol::{BootstrapReply, BootstrapRequest, Hello};
 
-/// Empty founders form a shop after five seconds without a call.
+/// How often the founding nodes that are not members are called. Empty ones would form a new shop after
+/// five seconds without a call.
 const PERIOD: Duration = Duration::from_secs(1);
 
 pub(crate) async fn run(core: Arc<Core>) {
     let mut suspects = Vec::new();
     loop {
         let found = call_outsiders(&core).await;
-        // Report a founder only if it is found twice in a row:
-        // one that has just joined or left briefly has a log too.
+        // Report a founding node only if it has a log in two checks in a row. One that has just joined
+        // or left also has a log for a moment, without being listed as a member.
         suspects.retain(|name| found.contains(name));
         core.health.set_condition(SECOND_SHOP, describe(&suspects));
         suspects = found;
@@ -65,8 +66,8 @@ fn describe(founders: &[String]) -> Option<String> {
     ))
 }
 
-/// Stops a container whose volume is from before a restore or a recovery. The sign of that is a `hello`
-/// from a later incarnation of its cluster, which has a member at this address.
+/// Stops a container whose volume predates a restore or recovery. This is detected by a `hello` from a
+/// later incarnation of the same cluster, which expects a member at this address.
 pub(crate) fn stop_if_superseded(core: &Core, hello: &Hello) {
     let own = &core.identity;
     let is_later = hello.cluster_uuid == own.cluster_uuid && hello.incarnation > own.incarnation;

@@ -81,7 +81,8 @@ pub(crate) async fn compare(core: &Core) {
         }
         Some(_) => core.health.set_disputed(false),
         None if differs => core.health.set_disputed(true),
-        // Missing answers neither begin a dispute nor end one.
+        // Without a majority for any hash, missing answers alone neither mark the state as disputed nor
+        // clear that mark.
         None => {}
     }
     if differs || voters.iter().all(Option::is_some) {

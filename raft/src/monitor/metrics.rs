@@ -28,7 +28,7 @@ where
 }
 
 fn leadership(core: &Core, registry: &mut Registry) {
-    // Copied out: the watch must not be borrowed twice at once.
+    // Clone the metrics, because their watch channel must not be borrowed twice at once.
     let metrics = core.leadership.metrics().borrow_watched().clone();
     let leader = core.leadership.leader();
     let last = metrics.last_log_index.unwrap_or(0);

@@ -1,4 +1,4 @@
-//! Whether clients are better off at another node.
+//! Checks whether other members may be serving clients, so that clients are better off there.
 
 use std::collections::BTreeSet;
 

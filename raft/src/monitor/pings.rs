@@ -21,7 +21,7 @@ use crate::network::rpc::{CallError, RpcClient};
 const PING_PERIOD: Duration = Duration::from_millis(500);
 const PROBE_PERIOD: Duration = Duration::from_secs(2);
 
-/// Fills at least one packet, even a jumbo frame.
+/// Padding for a probe, large enough to fill a packet, even a jumbo frame.
 static PADDING: [u8; 9000] = [0; 9000];
 
 /// Runs forever, and keeps one task for each other member that pings and probes the link to it.
@@ -68,7 +68,8 @@ async fn watch(core: &Core, id: u64, channel: PingChannel) -> Option<()> {
             failing_since = None;
             log(&address.name, core.links.record_pong(id, channel, sent.elapsed()));
         } else if failing_since.get_or_insert(sent).elapsed() + PING_PERIOD >= patience {
-            // The silence began up to a period before the first lost ping.
+            // The condition adds one `PING_PERIOD`, because the link may have failed that long before
+            // the first lost ping.
             log(&address.name, core.links.record_blocked(id, channel));
         }
         core.next_period(PING_PERIOD).await;
@@ -88,7 +89,7 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
             continue;
         }
         let mut found = LinkState::Up;
-        // One failure may be a lost packet.
+        // Try twice, because a single failure may just be a lost packet.
         for limit in [brief, patience] {
             let fresh = core.pool.unshared(id, &address);
             found = if !ping(core, id, &fresh, &[], patience).await {

@@ -114,7 +114,8 @@ async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, St
     core.memory.damage_of(id).map(|(kind, why)| (name(kind).to_owned(), why)).into_iter().collect()
 }
 
-/// Asks all members about the care of their files. Omits those that do not respond.
+/// Asks all members about the checksum scrubs and repairs of their files. Omits those that do not
+/// respond.
 pub(crate) async fn disks(core: &Core) -> Vec<(String, DiskReport)> {
     let seen = core.membership();
     let asked = seen.nodes().map(async |(id, node)| {
@@ -158,7 +159,7 @@ pub(crate) async fn reloaded(core: &Core) -> NodeReport {
 /// Makes every member reload its TLS certificates, and returns the cluster status. A member that
 /// does not confirm the reload is listed without a report.
 pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
-    // This node first: it may need its new files to reach the others.
+    // Reload on this node first, because it may need its new certificates to reach the others.
     reloaded(core).await;
     let mut status = poll_members(core, true).await;
     let others = status.members.iter_mut().filter(|member| member.id != core.id());

@@ -33,9 +33,9 @@ struct KnownAddress {
 /// The peer address of each member.
 #[derive(Clone, Default)]
 pub(crate) struct Addresses {
-    /// As the cluster knows it, by id.
+    /// The addresses from the cluster's membership, by member id.
     known: Arc<Mutex<BTreeMap<u64, KnownAddress>>>,
-    /// As this node's settings have it, by name.
+    /// The addresses from this node's settings, by member name.
     configured: Arc<BTreeMap<String, String>>,
 }
 

@@ -25,9 +25,10 @@ const WINDOW_APPENDS: usize = 4;
 const APPEND_BYTES_MIN: usize = 16 << 10;
 const APPEND_BYTES_MAX: usize = 1 << 20;
 
-/// What is kept from one stream to the next.
+/// The state that is kept from one append stream to the next.
 pub(super) struct Pipeline {
-    /// Taken while a stream runs, and put back only if that ended cleanly.
+    /// The connection while no stream uses it. A stream takes it, and puts it back only if it ends
+    /// cleanly.
     pub(super) idle: Option<Connection>,
     append_bytes: usize,
     rpc_timeout: Duration,

@@ -183,8 +183,8 @@ impl PeerNetwork {
     }
 }
 
-/// Remembers a follower's acknowledgement. Fails if its next entries are damaged in this log, because
-/// openraft purges nothing that an unbroken stream still needs.
+/// Records a follower's acknowledgement. Fails if the entries that the follower needs next are damaged
+/// in this node's log. The error ends the stream, without which openraft would not purge those entries.
 fn on_acknowledged(
     memory: &PeerMemory,
     follower: u64,

@@ -56,15 +56,15 @@ one_encoded_value!(BootstrapRequest, BootstrapReply, AppendReply, PeerState, Sna
 
 const LENGTH_BYTES: usize = 4;
 
-/// Id, kind, length.
+/// The size of the header of each item in a batched frame: its id, kind and length.
 const ITEM_HEAD_BYTES: usize = 8 + 1 + LENGTH_BYTES;
 
 const VALUE: u8 = 0;
 const BYTES: u8 = 1;
 
-/// 16 KiB. Entries stay in the log's cache as slices of their frame, which is itself a slice of
-/// the reader's buffer. Those of a smaller frame are copied once, together: otherwise one entry
-/// among the heartbeats of a quiet hour would keep 64 KiB alive.
+/// The smallest frame (16 KiB) whose entries stay in the log's cache as slices of the reader's buffer.
+/// The entries of a smaller frame are copied out together, because a single entry could otherwise keep a
+/// 64 KiB buffer alive.
 const SLICED_BYTES_MIN: usize = 16 << 10;
 
 fn error(what: &str) -> DecodeError {
@@ -76,7 +76,7 @@ fn put_with_length(body: &mut Vec<u8>, fill: impl FnOnce(&mut Vec<u8>)) {
     let at = body.len();
     body.put_u32_le(0);
     fill(body);
-    // A frame is at most 16 MiB; one whose part is longer than 4 GiB is refused as a whole.
+    // A length above 4 GiB can safely saturate, because any frame above 16 MiB is refused as a whole.
     let length = u32::try_from(body.len() - at - LENGTH_BYTES).unwrap_or(u32::MAX);
     body[at..at + LENGTH_BYTES].copy_from_slice(&length.to_le_bytes());
 }

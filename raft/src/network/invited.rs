@@ -24,13 +24,13 @@ const REPLY_TIME: Duration = Duration::from_secs(30);
 /// The request of a joining host, with the channel for its reply.
 #[derive(Debug)]
 pub struct JoinCall {
-    /// The Ed25519 public key whose private half the joining host has proved.
+    /// The Ed25519 public key for which the joining host has proved that it holds the private key.
     pub key: [u8; 32],
     /// Where it calls from.
     pub from: IpAddr,
     /// The line of text that the joining host sent.
     pub text: String,
-    /// Takes the reply.
+    /// The channel for sending the reply to the joining host.
     pub reply: oneshot::Sender<String>,
 }
 

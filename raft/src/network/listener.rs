@@ -69,7 +69,8 @@ pub(crate) struct Listener {
     socket: TcpListener,
     keys: PeerKeys,
     handshakes: JoinSet<io::Result<Option<Connection>>>,
-    /// Each caller in its handshake holds a clone of its network's `Arc`, which counts them.
+    /// Counts the handshakes in progress for each network: every caller holds a clone of its network's
+    /// `Arc` during its handshake.
     callers: BTreeMap<IpAddr, Arc<()>>,
 }
 

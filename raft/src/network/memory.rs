@@ -1,9 +1,10 @@
-//! What a node remembers of the other members, so that one which has forgotten something is stopped.
+//! What a node remembers of the other members, so that a member that has lost data is stopped.
 //!
-//! Raft assumes that a node keeps its votes and the entries that it has acknowledged. A host that is set
-//! back to a snapshot breaks that, and cannot tell by itself. But it has to connect anew, and both ends
-//! of each new connection first say what they remember of the other. The member itself compares,
-//! because only it knows its present position: its reports may arrive late and out of order.
+//! Raft assumes that a node keeps its votes and the entries that it has acknowledged. A host that is
+//! rolled back to a snapshot breaks that, and cannot tell by itself. But it has to reconnect, and both
+//! ends of each new connection first say what they remember of the other. Each member does the
+//! comparison for itself, because only it knows its current position: its reports may arrive late and
+//! out of order.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -29,7 +30,7 @@ pub(crate) const FILE: &str = "peers.json";
 /// How many starts of a lone voter are remembered.
 const LONE_STARTS_MAX: usize = 100;
 
-/// The content of [`FILE`].
+/// What this node remembers about the cluster's members, as stored in [`FILE`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Remembered {
     /// Lets a node find its peers when its log and state cannot be read.
@@ -37,10 +38,11 @@ pub(crate) struct Remembered {
     pub(crate) positions: BTreeMap<u64, Position>,
     /// The last entry in this node's own checkpoint.
     pub(crate) checkpoint: Option<LogId>,
-    /// Why members have left, as they said themselves.
+    /// The damage that made each member stop taking part, as reported by that member.
     damage: BTreeMap<u64, (DamageKind, String)>,
     leader_starts: Vec<LogId>,
-    /// See [`crate::integrity::rejoining`]. The key is the node's name.
+    /// The nodes that have left for a repair and have not rejoined yet, by name. See
+    /// [`crate::integrity::rejoining`].
     #[serde(default)]
     rejoining: BTreeMap<String, Rejoining>,
     /// The latest starts of this node as the only voter, the oldest first.
@@ -51,9 +53,9 @@ pub(crate) struct Remembered {
 /// The point at which the only voter continued its log after a start. See [`crate::integrity::stale`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct LoneStart {
-    /// The revision at which its log had ended.
+    /// The last revision in the node's log when it started.
     pub(crate) ended_at: u64,
-    /// The revision of its first command after that, or a later one.
+    /// The revision of the node's first command after it started, or a later revision.
     pub(crate) revision: u64,
     /// The log time at that revision, in ms since 1970.
     pub(crate) time_ms: i64,
@@ -173,7 +175,8 @@ impl PeerMemory {
 
     /// Forgets former members, and returns what [`FILE`] should hold.
     pub(crate) fn to_store(&self, roster: Roster) -> Remembered {
-        // A higher id may belong to a member that this node has yet to hear of.
+        // Keep ids above the highest known one, because they may belong to members that this node has
+        // yet to hear of.
         let newest = roster.members.keys().max().copied().unwrap_or(0);
         let is_kept = |id: &u64| *id > newest || roster.members.contains_key(id);
         let checkpoint = meta_of(&self.state.checkpointed()).ok().and_then(|meta| meta.last);
@@ -225,8 +228,8 @@ impl PeerMemory {
             ));
         }
         let (vote, index) = told.acknowledged?;
-        // A later leader may rightly have truncated the log, but only after its vote was saved. So the
-        // vote is read last.
+        // Read the vote after the log. A later leader may legitimately have truncated the log, but only
+        // after this node saved its vote for that leader.
         let last = self.log.last_index().unwrap_or(0).max(self.state.applied().index());
         let has_lost = last < index && self.voted_for() <= Some(vote.into_raft().leader_id);
         if has_lost && !armed(Bug::LostEntriesUnnoticed) {
@@ -243,7 +246,8 @@ impl PeerMemory {
         vote: &types::Vote,
         ids: impl IntoIterator<Item = types::LogId>,
     ) -> io::Result<()> {
-        // A deposed leader may have entries that were never committed. Raft will refuse it.
+        // Ignore a conflict with a deposed leader: it may have entries that were never committed, and
+        // Raft will refuse it anyway.
         if let Some(id) = self.applied.history.first_conflict(ids)
             && self.voted_for() <= Some(vote.leader_id)
         {

@@ -45,7 +45,7 @@ use incompatible::{Incompatibility, IncompatiblePeers};
 use stream::{Connection, FrameReader, FrameWriter};
 use tls::PeerKeys;
 
-/// A caller has this long for each step until it has introduced itself.
+/// The timeout for each step of an incoming connection, until the caller has sent its `Hello`.
 pub(crate) const HELLO_MAX: Duration = Duration::from_secs(5);
 
 /// Opens connections in the name of this node.
@@ -54,7 +54,7 @@ pub(crate) struct Dialer {
     pub(crate) cluster_uuid: String,
     pub(crate) incarnation: u32,
     pub(crate) node_id: u64,
-    /// name -> address to use instead of the member's own.
+    /// Maps a member's name to the address to dial instead of the one that it advertises.
     pub(crate) dial: BTreeMap<String, String>,
     /// Where members are now, if that is known.
     pub(crate) addresses: Addresses,
@@ -67,7 +67,8 @@ pub(crate) struct Dialer {
     pub(crate) memory: Weak<PeerMemory>,
     /// Members that this node cannot talk to.
     pub(crate) incompatible_peers: IncompatiblePeers,
-    /// Where connections live, whichever runtime their first caller is on.
+    /// The runtime on which all connections run, regardless of the runtime of the caller that opens
+    /// them.
     pub(crate) runtime: Handle,
 }
 

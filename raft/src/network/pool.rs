@@ -12,7 +12,8 @@ use super::rpc::RpcClient;
 use crate::format::types::Address;
 use crate::network::protocol::Channel;
 
-/// No pings cross the connection for files, so it is silent for as long as a disk takes.
+/// How long the connection for order archive files may be silent. It carries no pings, so it is silent
+/// for as long as the peer's disk takes.
 const FILES_SILENCE_MAX: Duration = Duration::from_secs(5);
 
 struct Connections {

@@ -63,37 +63,43 @@ pub(crate) struct Hello {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Welcome {
     Yes,
-    /// Wrong cluster, incarnation, node or protocol; closes.
+    /// The caller is refused for a wrong cluster, incarnation, node or protocol, and the connection is
+    /// closed.
     No(String),
     /// The dialler was removed from the cluster; closes.
     Removed,
     /// The cluster was recovered without the dialler; closes.
     Superseded,
-    /// As `Yes`. The dialler must send its own [`PeerState`] before anything else.
+    /// Accepts the caller like `Yes`, and says what this node remembers of it. The caller must send its
+    /// own [`PeerState`] before anything else.
     Remembers(PeerState),
 }
 
-/// What a member has made durable. Neither number ever goes down, not even in a power cut.
+/// The term and the checkpoint revision that a member has made durable. Neither ever goes down, not even
+/// after a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Position {
     pub(crate) term: u64,
     pub(crate) checkpoint: u64,
 }
 
-/// What one end of a new connection knows: see [`crate::network::memory`].
+/// What one end of a new connection remembers of the other, to detect lost data. See
+/// [`crate::network::memory`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct PeerState {
     /// The sender's own position; `None` if it is quarantined.
     pub(crate) own: Option<Position>,
     /// The highest position that the receiver has reported.
     pub(crate) reported: Position,
-    /// The last index that the receiver has acknowledged to the sender, which led with this vote.
+    /// The last index that the receiver acknowledged while the sender was the leader, with the sender's
+    /// vote at that time.
     pub(crate) acknowledged: Option<(Vote, u64)>,
-    /// The committed entries with which the latest leaders began.
+    /// The id of the first committed entry of each recent leader.
     pub(crate) leader_starts: Vec<LogId>,
 }
 
-/// The head of an append; its entries follow as they are stored. None: a heartbeat.
+/// The header of an append request. The entries follow in their stored form; an append without entries
+/// is a heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct AppendHeader {
     pub(crate) vote: Vote,
@@ -134,7 +140,8 @@ pub(crate) enum AppendReply {
     HigherVote(Vote),
     /// This node has stopped.
     Stopped,
-    /// As `Conflict`, with ids of the log here: they save the leader a search of many round trips.
+    /// Like `Conflict`, but with some log ids from this node's log, which save the leader many round
+    /// trips in finding where the logs match.
     ConflictWithHint(LogId, Vec<LogId>),
 }
 
@@ -220,29 +227,31 @@ pub(crate) enum Request {
         revision: u64,
     },
     Admin(AdminRequest),
-    /// Whether the node that is asked is drained from now on.
+    /// Marks the receiving node as drained, or clears that mark.
     Drain(bool),
     /// Has the node read its certificates again. It answers with its status.
     ReloadCertificates,
-    /// This and the next two: see [`crate::recovery::order_archive`].
+    /// Stores a file of the order archive. For this, `FetchFile` and `CheckFiles`, see
+    /// [`crate::recovery::order_archive`].
     StoreFile(FileId, Bytes),
     FetchFile(FileId),
     CheckFiles(Vec<FileId>),
     /// An append without entries. The control connection is always open, so a new leader is heard
     /// half a round trip after its election, however long a dial takes.
     Heartbeat(AppendHeader),
-    /// Swaps vitals. The padding tests whether large packets pass.
+    /// Exchanges health reports. The padding tests whether large packets get through.
     Ping {
         vitals: Vitals,
         padding: Bytes,
     },
-    /// See [`crate::Node::describe_setting`].
+    /// Asks for the node's values of the settings that all members should share. See
+    /// [`crate::Node::describe_setting`].
     Settings,
-    /// See [`crate::Member::conditions`].
+    /// Asks for the faults that the node has found in itself. See [`crate::Member::conditions`].
     Conditions,
-    /// Reports the sender's position.
+    /// Reports the sender's durable term and checkpoint revision.
     Position(Position),
-    /// See [`crate::Node::poll_disks`].
+    /// Asks for the node's report on its scrubs and repairs. See [`crate::Node::poll_disks`].
     Disk,
     /// A command, as encoded by the node that took the request. Sent as raw bytes: see
     /// [`crate::network::frame`].
@@ -273,9 +282,9 @@ pub(crate) enum AdminRequest {
         api: String,
         peer: String,
     },
-    /// As `Add`, asked by the node itself.
+    /// Adds a learner like `Add`, but is requested by the joining node itself.
     Join(Address),
-    /// As `Move`, asked by the member itself.
+    /// Changes a member's addresses like `Move`, but is requested by that member itself.
     Announce {
         id: u64,
         api: String,
@@ -324,7 +333,7 @@ pub(crate) enum PeerError {
     Rejected(String),
     /// Not executed: the asking node was removed from the cluster.
     Removed,
-    /// May be executed.
+    /// The outcome is unknown: the request may have been executed, or still may be.
     Unknown,
 }
 
@@ -333,13 +342,16 @@ pub(crate) enum PeerError {
 pub(crate) enum BootstrapRequest {
     /// Asks for the node's identity, and whether it holds data.
     Probe,
-    /// Become this node of this cluster.
+    /// Tells an empty node to take this identity in this cluster.
     Adopt { cluster_uuid: String, incarnation: u32, node_id: u64, name: String },
-    /// Have your leader add me. The answer is `Adopted`, `Refused` or `Later`.
+    /// Asks the receiver to have its leader add the sender to the cluster. The answer is `Adopted`,
+    /// `Refused` or `Later`.
     Join { cluster_name: String, address: Address },
-    /// My data is damaged. The answer is `Roster`, `Refused` or `Later`.
+    /// Reports that the sender's data is damaged, and requests a step of its repair. The answer is
+    /// `Roster`, `Refused` or `Later`.
     Repair(RepairRequest),
-    /// My shop runs without you, and I am at this peer address. The answer is that to `Probe`.
+    /// Tells the receiver that a shop is running without it, and gives the sender's peer address. It is
+    /// answered like `Probe`.
     Announce { peer: String },
 }
 
@@ -370,7 +382,7 @@ pub(crate) enum RepairStep {
     Remove,
 }
 
-/// A cluster's members, and the place of one node among them. It is also stored, as JSON.
+/// A cluster's members, along with the member id of one particular node. It is also stored as JSON.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Roster {
     /// The cluster's UUID and incarnation, if known.
@@ -389,7 +401,7 @@ impl Roster {
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum BootstrapReply {
-    /// Empty directory; `bootstrap` tells whether it waits for a first start.
+    /// The node's data directory is empty. `bootstrap` says whether it is waiting to form a new cluster.
     Vacant {
         name: String,
         bootstrap: bool,
@@ -403,8 +415,9 @@ pub(crate) enum BootstrapReply {
     },
     Adopted,
     Refused(String),
-    /// It has no leader, or the leader is busy with another change.
+    /// The caller should retry later, because the receiver has no leader, or the leader is busy with
+    /// another change.
     Later,
-    /// The members, with the place of the node that asks for a repair.
+    /// The cluster's members, along with the member id of the node that asks for a repair.
     Roster(Roster),
 }

@@ -15,7 +15,7 @@ use super::protocol::PROTOCOL_OLDEST;
 use super::socket::TcpStream;
 use super::tls::{Authenticated, InvitationKey, MemberKey, PeerKeys};
 
-/// 16 MiB: an append of 4096 entries of 4 KiB.
+/// The maximum size of a frame: 16 MiB, enough for an append of 4096 entries of 4 KiB.
 pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;
 
 const HEAD_BYTES: usize = 4;

@@ -43,7 +43,7 @@ const PKCS8_HEAD: [u8; 16] =
 
 /// What precedes the 32 bytes of an Ed25519 public key (RFC 8410, section 4).
 const PUBLIC_HEAD: [u8; 12] = [0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0x21, 0];
-/// How the server name of a joining host begins.
+/// The prefix of the TLS server name that a host uses when it joins by invitation.
 const JOINING_PREFIX: &str = "guest.";
 
 /// A connection, and the node id in the certificate of its other end, if that showed one.
@@ -338,7 +338,7 @@ fn server(
     config
 }
 
-/// The key that the dialler asks for, by its server name.
+/// Selects the server's key by the TLS server name that the caller requests.
 #[derive(Debug)]
 struct KeyResolver(BTreeMap<String, Arc<CertifiedKey>>);
 

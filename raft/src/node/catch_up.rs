@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::store::applied::AppliedIndex;
 
-/// Committed entries that may wait for apply.
+/// The most bytes of committed entries that may wait to be applied before further appends are delayed.
 const UNAPPLIED_BYTES_MAX: usize = 3 << 20;
 
 /// The longest delay of one append. It is far below the leader's timeout for the response.

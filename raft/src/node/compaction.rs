@@ -1,4 +1,4 @@
-//! Log compaction: moves the snapshot mark, and purges the log behind it.
+//! Log compaction: periodically advances Raft's snapshot position, and purges the log behind it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,13 +10,14 @@ use crate::interface::fatal::DamageKind;
 use crate::interface::status::COMMAND_SKIPPED;
 use crate::recovery::log_archive;
 
-/// Compacts the log whenever enough entries or time have passed: moves the snapshot mark and purges
-/// older entries, with a margin for slow followers.
+/// Compacts the log whenever enough entries or time have passed: advances Raft's snapshot position and
+/// purges older entries, with a margin for slow followers.
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options;
     let period = options.snapshot_interval.min(Duration::from_secs(1));
     let mut marked_at = Instant::now();
-    // The last process may have skipped a command, and died before it was purged.
+    // The previous process may have skipped a command whose rule panicked, and died before it purged
+    // that entry.
     let skipped_before = if options.skip_failed_commands { Some(core.applied.get()) } else { None };
     loop {
         core.next_period(period).await;
@@ -59,8 +60,8 @@ async fn purge_damage(core: &Arc<Core>) -> Result<(), ()> {
     core.raft.trigger().purge_log(upto).await.map_err(drop)
 }
 
-/// Reports a skipped command, and purges the log up to it. A node that replayed it later, with a
-/// corrected release, would otherwise end up with other rows.
+/// Reports a command that was skipped because its rule panicked, and purges the log up to it. Otherwise
+/// a node could replay it later with a fixed release, and end up with different rows.
 async fn purge_skipped(core: &Core, before_start: Option<u64>) -> Result<(), ()> {
     let skipped = core.applied.history.last_skipped();
     let why = skipped
@@ -74,9 +75,8 @@ async fn purge_skipped(core: &Core, before_start: Option<u64>) -> Result<(), ()>
     core.raft.trigger().purge_log(upto).await.map_err(drop)
 }
 
-/// Asks Raft for a new snapshot mark, and to purge up to the last durable checkpoint once the mark
-/// is there. Keeps the retained entries, those that are not archived yet, and those that snapshot
-/// receivers still need.
+/// Asks Raft for a new snapshot, and then to purge the log up to the last durable checkpoint. Keeps the
+/// retained entries, those that are not archived yet, and those that snapshot receivers still need.
 pub(crate) async fn mark_and_purge(core: &Core) -> Result<(), ()> {
     core.raft.trigger().snapshot().await.map_err(drop)?;
     let saved = core.state.checkpointed().revision.map_or(0, firstcome_domain::Revision::get);

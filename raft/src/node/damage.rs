@@ -17,8 +17,9 @@ impl Node {
         Box::pin(leave::after_failure(&self.core))
     }
 
-    /// Describes the damage that this node has repaired, once the node has its old role again. It
-    /// keeps doing so until [`Self::close_repair`], also after a restart, so the mail is not lost.
+    /// Describes the damage that this node has repaired, once the node has its old role again. Keeps
+    /// returning it until [`Self::close_repair`], even after a restart, so that the mail about the
+    /// repair is not lost.
     pub fn finished_repair(&self) -> Option<String> {
         let reason = self.core.health.repair.lock().clone()?;
         if self.is_in(Mode::Repairing) || !self.may(Activity::Serve) {

@@ -121,13 +121,14 @@ impl Node {
         self.core.clearance.clear(term);
     }
 
-    /// Records whether the application is still waiting for the bucket's first answer: see
-    /// [`crate::Mode::Unconfirmed`].
+    /// Records whether the application is still waiting for the first response from the backup bucket.
+    /// See [`crate::Mode::Unconfirmed`].
     pub fn set_unconfirmed(&self, is_unconfirmed: bool) {
         self.core.clearance.set_unconfirmed(is_unconfirmed);
     }
 
-    /// Closes the shop on this node until it stops, because a later state of it exists.
+    /// Closes the shop on this node until the node stops, because newer data than this node's exists
+    /// elsewhere.
     pub fn close_as_stale(&self, why: String) {
         self.core.health.set_stale(why);
     }
@@ -143,7 +144,8 @@ impl Node {
         clone_check::is_alone(&self.core).await
     }
 
-    /// Lets this node lead, as far as the application's search for an original is concerned: see
+    /// Signals that the application has finished checking whether this node is a clone of a running
+    /// host, so that this check no longer keeps it from leading. See
     /// [`crate::Options::awaits_original_search`].
     pub fn end_original_search(&self) {
         self.core.clearance.original_search.notify_one();

@@ -312,7 +312,7 @@ impl Node {
             tasks.push(tokio::spawn(clone_check::run(Arc::clone(&core), has_peer_port)));
         }
         *core.member_tasks.lock() = tasks.iter().map(JoinHandle::abort_handle).collect();
-        // These go on when the node is quarantined.
+        // The following tasks keep running when the node is quarantined.
         tasks.push(tokio::spawn(read_index::run(Arc::clone(&core), rounds)));
         tasks.push(tokio::spawn(watch::run(Arc::clone(&core))));
         if !core.options.archive.dir.is_empty() && !core.is_in(Mode::Stale) {
@@ -630,8 +630,8 @@ impl Node {
         admin::send_to_leader(&self.core, AdminRequest::Transfer(to)).await
     }
 
-    /// Makes everything applied here durable, and returns that revision. Also asks Raft to move the
-    /// snapshot mark there, and to purge what retention allows; it does both soon after.
+    /// Makes everything applied here durable, and returns that revision. Also asks Raft to advance its
+    /// snapshot position to that revision, and to purge what retention allows; it does both soon after.
     pub async fn snapshot(&self) -> Result<Revision, Failure> {
         let state = self.core.state.clone();
         let saved = files::spawn_blocking(move || state.checkpoint()).await;
@@ -790,8 +790,8 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         replication_lag_threshold: 10_000_000,
         removed_leader_step_down: openraft::StepDownPolicy::After(500),
         install_snapshot_timeout: ms(options.chunk_timeout),
-        // Well below the deadline of a write: a node that is back counts for the majority with its first
-        // heartbeat, but gets no entries before this wait is over.
+        // Keep the backoff well below the deadline of a write. A node that comes back counts towards the
+        // majority from its first heartbeat, but gets no entries until the backoff is over.
         backoff: Some("100ms 200ms 400ms ...800ms".to_owned()),
         ..openraft::Config::default()
     };

@@ -34,15 +34,15 @@ pub struct Observed {
     pub leads: bool,
     /// The last entry of the log.
     pub last: Option<Position>,
-    /// Decided, as far as known here.
+    /// The last entry that this node knows to be committed.
     pub committed: Option<Position>,
-    /// Applied here.
+    /// The last entry that this node has applied.
     pub applied: Option<Position>,
-    /// The snapshot mark.
+    /// The last entry that Raft's latest snapshot covers.
     pub snapshot: Option<Position>,
-    /// Gone from the log.
+    /// The last entry that was purged from the log.
     pub purged: Option<Position>,
-    /// Who votes, both halves of a joint membership.
+    /// The ids of the voters. During a joint change there are two sets, the old and the new.
     pub voters: Vec<Vec<u64>>,
     /// Revision of the last durable checkpoint.
     pub checkpointed: u64,

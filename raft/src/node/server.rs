@@ -36,13 +36,14 @@ use crate::store::state_machine::Snapshot;
 use crate::store::state_machine::{SnapshotData, block_in_place, check_head};
 use crate::write::propose;
 
-/// Appends read from one connection ahead of the log.
+/// The most append requests that are read from one connection before the log has stored them.
 const APPENDS_MAX: usize = 64;
-/// The limit on those appends in bytes, for a follower that catches up on pictures.
+/// The most bytes of append requests that are read before the log has stored them. This matters when a
+/// follower catches up on uploaded pictures.
 const APPENDS_BYTES_MAX: u32 = 1 << 20;
 
-/// The most responses in one frame. One that holds a product with the longest description takes 22
-/// KiB, and a frame of those stays below 16 MiB, which is the limit.
+/// The most responses in one frame. A response that holds a product with the longest description takes
+/// 22 KiB, and this many of those stay below the frame limit of 16 MiB.
 const RESPONSES_MAX: usize = 512;
 
 /// How many keep-alives a node sends after each part of a snapshot: enough for 50 minutes by
@@ -408,7 +409,8 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             if !r.pre {
                 core.leadership.record_vote_request(rpc.vote.leader_id.term, r.transfer);
             }
-            // The request does not name the leader that handed over: it is the one of the term before.
+            // A vote request does not name the leader that transferred leadership, so take the leader of
+            // the previous term.
             let own = core.leadership.metrics().borrow_watched().vote;
             let is_next = rpc.vote.leader_id.term == own.leader_id.term + 1;
             rpc.leadership_transfer_from = if r.transfer && is_next { Some(own) } else { None };
@@ -480,8 +482,9 @@ async fn serve_snapshot(
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);
-    // A bad stream closes the connection. A bad disk ends the node, and so does a leader whose rows
-    // this release cannot hold. From an earlier release, such rows can only be damage.
+    // A bad stream only closes the connection. A disk error stops the node, and so do rows that only a
+    // later release can read. If the leader runs an earlier release, such rows can only be damage, so
+    // the snapshot is just discarded.
     let may_be_later = reader.protocol == PROTOCOL;
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;

@@ -44,7 +44,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let membership = now.committed_membership_config.log_id().as_ref().map(stored::LogId::from);
         if membership != seen_membership {
             seen_membership = membership;
-            // A committed membership counts once it is applied.
+            // Wait until the committed membership is applied, because a removal takes effect only then.
             let index = seen_membership.map_or(0, stored::LogId::index);
             drop(core.wait_index(index, core.options.chunk_timeout).await);
             if is_removed(&core, core.id()) {
@@ -58,8 +58,8 @@ pub(crate) async fn run(core: Arc<Core>) {
                     .set(exit::IDENTITY, format!("this node runs an incompatible release: {why}"));
                 return;
             }
-            // Not fatal, because a man in the middle could fake it. The application knows whose key
-            // is wrong.
+            // A master key mismatch is not fatal, because a man in the middle could fake it. The
+            // application knows whose key is wrong.
             Some((Incompatibility::Key(_), why)) if !has_other_key => {
                 has_other_key = true;
                 tracing::error!(%why, "the master key of this node is not that of the others");

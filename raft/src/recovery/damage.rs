@@ -32,7 +32,7 @@ pub(crate) struct DamageRecord {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Stage {
-    /// Nothing was changed yet.
+    /// The damage was found, and nothing has been changed yet.
     Found,
     /// The others remove the node's member id.
     Leaving,

@@ -22,7 +22,8 @@ const SCRATCH: &str = "look-ahead";
 pub struct LaterActions {
     /// Those that took effect, oldest first.
     pub done: Vec<Action>,
-    /// Those beyond the point that replay can reach. They may have been refused.
+    /// The actions that come after the point that replay can reach. They were requested, but may have
+    /// been refused.
     pub asked: Vec<Action>,
     /// Errors of unreadable files, which may hide more actions.
     pub unreadable: Vec<Error>,
@@ -35,7 +36,8 @@ pub fn next_node_id(backup: &BackupHeader, archive: Option<&Archive>) -> u64 {
         entries(own, backup.revision + 1).chain(successors)
     });
     let highest = |entry: Entry| {
-        // Counts leaders too, because a restored node is a member without a membership entry.
+        // Include the ids of leaders, because a restored node is a member without appearing in a
+        // membership entry.
         let leader = entry.log_id.leader_id.node_id;
         let Payload::Membership(members) = entry.payload else { return leader };
         members.nodes().map(|(id, _)| *id).fold(leader, u64::max)

@@ -32,7 +32,8 @@ use crate::store::state_machine::meta_of;
 /// A new incarnation's revisions start at this many per millisecond since 1970, which is more than any
 /// cluster decides.
 const REVISIONS_PER_MS: u64 = 1_000;
-/// If the clock is behind the data, they rise by at least this much.
+/// The least amount by which revisions jump after a restore or recovery, in case the clock is behind the
+/// data.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 
 /// Returns the first revision after a restore or recovery. It is above `next`, where the data would
@@ -49,7 +50,8 @@ fn first_revision(next: u64, wall_ms: u64) -> u64 {
     }
 }
 
-/// An open directory whose `node.json` keeps `serve` out until [`OfflineNode::start_new_incarnation`] is done.
+/// The open data directory of a stopped node. Its `node.json` keeps `serve` from starting until
+/// [`OfflineNode::start_new_incarnation`] is done.
 pub(crate) struct OfflineNode {
     pub(crate) state: State,
     pub(crate) log: Log,
@@ -61,7 +63,8 @@ impl OfflineNode {
     pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
         let log = Log::open_inline(&dir, LogOptions::default())?;
         let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
-        // A command whose rule fails was either skipped by the cluster, or never answered.
+        // Skip commands whose rule panics. That is safe, because the cluster either skipped them too, or
+        // never answered them.
         state.skip_failed_commands();
         Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
     }

@@ -157,7 +157,7 @@ pub(crate) async fn catch_up(core: &Core) {
         {
             return;
         }
-        // Also finds a file that an operator has put there.
+        // Check the file even if the fetch failed, because an operator may have put it there.
         archive.check(&[id]).await;
     }
 }

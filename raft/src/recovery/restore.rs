@@ -28,7 +28,7 @@ pub enum RestoreTarget {
     Time(Millis),
 }
 
-/// Why there is no restored node. A restore never settles for less than it was asked for.
+/// Why a restore failed. A restore never stops short of the requested target.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
     /// A file cannot be read or written.
@@ -49,8 +49,8 @@ pub enum RestoreError {
          what follows, or else use a later backup, or add any folders of other nodes"
     )]
     Gap(u64, u64),
-    /// Replay up to the first revision gave other rows than the cluster had. The file at fault was read
-    /// from the second revision on.
+    /// After replay, the state hash differs from the archived one. The first field is the revision at
+    /// which it differs, and the second is the revision from which the faulty file was read.
     #[error(
         "the state hash at revision {0} is not the archived one: try the release that the cluster \
          ran, and leave out the backups and the archive folder of any node that was damaged"

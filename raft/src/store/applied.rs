@@ -16,7 +16,7 @@ pub(crate) struct AppliedIndex {
     last: AtomicU64,
     advanced: Notify,
     next_waiter: AtomicU64,
-    /// By index, then in the order in which they came.
+    /// The waiting tasks, ordered by the index that they wait for, and then by arrival.
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<()>>>,
 }
 

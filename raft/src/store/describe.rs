@@ -12,11 +12,12 @@ use crate::store::command;
 pub struct EntrySummary {
     /// Term of the leader that wrote it.
     pub term: u64,
-    /// That leader.
+    /// The id of the leader that wrote the entry.
     pub leader: u64,
     /// `blank`, `membership of 1, 2, 3`, or the command's name.
     pub kind: String,
-    /// The leader's time in ms, for commands; apply clamps it.
+    /// For a command, the leader's timestamp in ms. It is clamped when applied, so that log time never
+    /// goes back.
     pub now: Option<i64>,
 }
 

@@ -23,7 +23,8 @@ struct Seen {
     last_skipped: Option<u64>,
 }
 
-/// Returns whether `new` is from a later leader than `old`, without being later in the log.
+/// Returns whether `new` is from a later leader than `old` but has no higher index, which means that it
+/// has overwritten `old`.
 fn replaces(new: &LogId, old: &LogId) -> bool {
     new.index <= old.index && new.leader_id > old.leader_id
 }
@@ -46,7 +47,8 @@ impl History {
         self.0.lock().starts.iter().copied().collect()
     }
 
-    /// Returns the first of `ids` by which a later leader has replaced an entry that was applied here.
+    /// Returns the first of `ids` that shows that a later leader has overwritten an entry that this node
+    /// has applied.
     pub(crate) fn first_replacement(&self, ids: impl IntoIterator<Item = LogId>) -> Option<LogId> {
         let own = self.0.lock().last?;
         ids.into_iter().find(|id| replaces(id, &own))

@@ -30,7 +30,8 @@ pub(crate) struct Stages {
     committed: DurationHistogram,
     applied: DurationHistogram,
     started: Instant,
-    /// Since when the oldest command waits for the log: microseconds after `started`. 0: none does.
+    /// When the oldest command that is not in the log yet was proposed, in microseconds after `started`;
+    /// 0 if there is none.
     waiting_since: AtomicU64,
     /// The last index of each batch, and when the log got it.
     batches: Mutex<VecDeque<(u64, Instant)>>,

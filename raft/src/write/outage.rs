@@ -20,7 +20,7 @@ use crate::write::propose;
 /// How often a node checks whether there is a quorum.
 const PERIOD: Duration = Duration::from_millis(50);
 
-/// The period while there is a quorum.
+/// How often a node checks for a quorum as long as it has one.
 const HEALTHY_PERIOD: Duration = Duration::from_millis(200);
 
 /// Tracks when this node last had contact with a quorum. After an outage, the leader reports it to
@@ -34,7 +34,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             PERIOD
         })
         .await;
-        // A majority that answers heartbeats but stores nothing is no use either.
+        // A stalled leader counts as having no quorum: a majority that answers heartbeats but stores
+        // nothing is of no use.
         if core.is_leader_stalled() {
             continue;
         }
@@ -63,8 +64,9 @@ pub(crate) async fn run(core: Arc<Core>) {
             else {
                 return;
             };
-            // If the whole shop was down, its data may be stale, so hold back the report:
-            // every command runs timers.
+            // If the whole cluster was down, its data may be stale, so delay the outage report until the
+            // data has been compared with the backup bucket. Like every command, the report would run
+            // due timers.
             let was_shop_down = outage.time_without_quorum() > core.started.elapsed();
             let is_reported = match command {
                 Some(_) if was_shop_down && core.is_in(Mode::Comparing) => false,

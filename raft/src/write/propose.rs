@@ -72,7 +72,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     {
         return Ok(reply);
     }
-    // The caller may disconnect at any time and retry with the same key.
+    // Mark the key as proposed now, because the caller may disconnect at any time and retry with the
+    // same key.
     if let Some(guard) = &mut guard {
         guard.proposed(core.options.admission_deadline);
     }
@@ -294,7 +295,8 @@ async fn append_now(
     if !core.leadership.has_quorum() || core.is_stuck(core.commit_stall()) {
         return answer(Err(PeerError::NoQuorum));
     }
-    // Apply clamps, so a stamp behind the last one cannot turn log time back.
+    // The timestamp is clamped when the entry is applied, so one that is behind the previous entry's
+    // cannot turn log time back.
     let proposal = Proposal { now: core.clock.now().get(), command };
     core.counters.stages.proposed();
     drop(core.proposals.send((proposal, Box::new(|result| answer(decided(result))))).await);
@@ -334,8 +336,8 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
 /// cannot, or `is_wanted` rejects the outcome. Does a linearizable read first if the answer needs
 /// one, or the state may be older than [`EARLY_AGE_MAX`].
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
-    // No early answers while failed commands are skipped:
-    // a rule that fails outside the log cannot be skipped.
+    // While commands whose rule panics are skipped, answer nothing without a log entry: a panic can only
+    // be skipped when an entry is applied.
     if core.options.skip_failed_commands {
         return None;
     }

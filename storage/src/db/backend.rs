@@ -22,7 +22,8 @@ use crate::disk::DiskFile;
 const PENDING_BYTES_MAX: usize = if cfg!(test) { 128 } else { 16 << 20 };
 /// Adjacent writes are merged until they reach this size.
 const RUN_BYTES: usize = if cfg!(test) { 16 } else { 128 << 10 };
-/// What is written between two syncs. Syncs of the log wait behind it in the queue of the disk.
+/// The most bytes that are written to the file between two syncs. This is limited because syncs of the
+/// log wait behind these writes in the disk's queue.
 pub(crate) const SYNC_BYTES: usize = 4 * RUN_BYTES;
 
 /// The file under a redb database.
@@ -35,7 +36,7 @@ pub(crate) struct CoalescingBackend {
 /// Writes that the file has not seen yet. None overlaps another.
 #[derive(Debug, Default)]
 struct Pending {
-    /// By offset in the file: where each is in `bytes`.
+    /// Maps the file offset of each pending write to the range of its data in `bytes`.
     writes: BTreeMap<u64, Range<usize>>,
     bytes: Vec<u8>,
 }
@@ -116,7 +117,8 @@ impl StorageBackend for CoalescingBackend {
             let mut pending = self.pending.write();
             let start = pending.bytes.len();
             if start < PENDING_BYTES_MAX && !pending.overlaps(offset, data.len()) {
-                // For a large commit, growing by steps would copy the bytes, and touch twice as much fresh memory.
+                // For a large commit, reserve the full buffer at once. Growing it in steps would copy
+                // the bytes, and touch twice as much fresh memory.
                 if start >= PENDING_BYTES_MAX / 8 {
                     pending.bytes.reserve_exact(PENDING_BYTES_MAX - start);
                 }

@@ -57,9 +57,9 @@ pub(crate) struct BlobFile {
     pub(crate) path: PathBuf,
     /// Held during each write.
     db: Mutex<Option<Database>>,
-    /// Whether there may be blobs that no state names.
+    /// Whether there may be blobs that the state no longer refers to, and that should be deleted.
     wants_sweep: AtomicBool,
-    /// Snapshots that are being received: no state names their blobs yet.
+    /// The number of snapshots that are being received. The state does not refer to their blobs yet.
     receivers: AtomicUsize,
     pub(crate) pages: PageCheck,
     locked: Arc<LockedDir>,
@@ -71,7 +71,8 @@ impl BlobFile {
     pub(crate) fn open(locked: &Arc<LockedDir>, meta: &StateMeta) -> Result<Arc<Self>, Error> {
         Self::open_with(locked, meta, |path, pages| {
             let handle = locked.disk.open(path).map_err(|error| Error::io(path, error))?;
-            // The process that made it may have died before its name was durable.
+            // Sync the directory, because the process that created the file may have died before its
+            // name was durable.
             locked.disk.sync_dir(&locked.path).map_err(|error| Error::io(&locked.path, error))?;
             pages.open(CoalescingBackend::new(handle), path, CACHE_BYTES)
         })
@@ -287,7 +288,7 @@ impl BlobReader {
     }
 }
 
-/// Takes the blobs of one snapshot. Nothing is swept while it lives.
+/// Stores the blobs of one incoming snapshot. No unused blobs are deleted while it exists.
 pub(crate) struct BlobReceiver(Arc<BlobFile>);
 
 impl BlobReceiver {

@@ -31,7 +31,7 @@ pub(crate) struct FileIdentity {
     pub(crate) format: u32,
     /// The cluster.
     pub(crate) cluster_uuid: String,
-    /// The node, in the log only: a state may have come from another node.
+    /// The node's id. Only the log has one, because a state file may have come from another node.
     pub(crate) node_id: Option<u64>,
 }
 

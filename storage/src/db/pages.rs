@@ -26,13 +26,13 @@ pub(super) struct Page {
     tree: Tree,
 }
 
-/// What it takes to read the pages of a tree.
+/// The properties of a B-tree that are needed to parse its pages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Tree {
-    /// `None` where lengths vary.
+    /// The fixed length of the keys, or `None` if their lengths vary.
     key_bytes: Option<u32>,
     value_bytes: Option<u32>,
-    /// Its values define tables.
+    /// Whether this tree is a catalogue, whose values are table definitions.
     is_catalogue: bool,
 }
 

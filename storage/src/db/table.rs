@@ -16,7 +16,7 @@ pub(crate) struct Table {
     pub(crate) id: TableId,
     pub(crate) name: &'static str,
     pub(crate) kind: Kind,
-    /// Bytes of every key.
+    /// The length of each key in this table, in bytes.
     pub(crate) key_bytes: usize,
 }
 
@@ -56,7 +56,7 @@ impl Table {
 /// How many tables there are.
 const COUNT: usize = TABLES.len() + INDEXES.len();
 
-/// Rows first, in the order of their numbers.
+/// All tables: the primary ones first, in the order of their numbers, and then the indexes.
 static ALL: [Table; COUNT] = {
     let mut all = [Table { id: TableId(0), name: "", kind: Kind::Rows, key_bytes: 0 }; COUNT];
     let mut at = 0;

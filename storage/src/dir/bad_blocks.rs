@@ -1,4 +1,4 @@
-//! Tells a block that the disk cannot read from a passing I/O error, by reading the files once more.
+//! Distinguishes a bad disk block from a transient I/O error, by reading the files once more.
 
 use std::io;
 use std::path::Path;

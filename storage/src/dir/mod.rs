@@ -72,14 +72,14 @@ pub(crate) const BLOBS_FILE_NEW: &str = "blobs.redb.new";
 /// Only identity rows are read through this cache: 1 MiB.
 const CHECK_CACHE_BYTES: usize = 1024 * 1024;
 
-/// Whose directory this is; `node.json`.
+/// The identity of the node that owns a data directory, as stored in `node.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Identity {
     /// Format of the directory; 1.
     pub format: u32,
     /// The cluster, a UUID in its usual text form.
     pub cluster_uuid: String,
-    /// Raised by recovery.
+    /// The cluster's incarnation, a number that rises with each restore or recovery.
     pub incarnation: u32,
     /// Raft id, never reused.
     pub node_id: u64,
@@ -99,13 +99,14 @@ pub struct Identity {
 pub enum IdentityState {
     /// May run.
     Active,
-    /// Was removed from the cluster; must stay out (77).
+    /// The node was removed from the cluster, and must not start again (exit code 77).
     Removed,
-    /// A backup is being restored here; if it still says so at a start, that was cut short.
+    /// A backup is being restored here. If a starting node finds this state, the restore was
+    /// interrupted.
     Restoring,
     /// `recover apply` is running here, or was interrupted and must be run again.
     Recovering,
-    /// Its state hash differed from the majority's; must stay out (65).
+    /// The node's state hash differed from the majority's, so it must not start again (exit code 65).
     Diverged,
 }
 
@@ -465,8 +466,8 @@ fn foreign_format(path: &Path, format: u32) -> Error {
     }
 }
 
-/// Computes the checksum of `node.json`. It leaves out `state`, because damage cannot turn one valid
-/// state into another.
+/// Computes the checksum of `node.json`. It leaves out the `state` field, because damage cannot turn one
+/// valid value of that field into another.
 fn identity_checksum(mut fields: Map<String, Value>) -> Value {
     fields.retain(|name, _| name != "state" && name != CHECKSUM);
     checked_json::checksum(fields.into())

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::disk::Disk;
 
-/// The size of the reserve: 32 MiB, two files of the log.
+/// The size of the reserve file: 32 MiB, enough for two log segments.
 pub const BYTES: u64 = 32 << 20;
 
 const NAME: &str = "reserve";

@@ -12,9 +12,9 @@ use rustix::io::Errno;
 
 use super::{Disk, DiskFile, DiskLock, Inode, write_zeros};
 
-/// Directories: their owner only.
+/// Directories are accessible only to their owner.
 const DIR_MODE: u32 = 0o700;
-/// Files: their owner only.
+/// Files are accessible only to their owner.
 const FILE_MODE: u32 = 0o600;
 
 /// The disk of this machine.

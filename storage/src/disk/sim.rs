@@ -24,7 +24,7 @@ const SECTOR_BYTES: usize = 512;
 
 type Inode = u64;
 
-/// One call that changed something.
+/// One recorded operation that modified the disk.
 #[derive(Clone, Debug)]
 enum Call {
     Write(Inode, u64, Arc<[u8]>),
@@ -43,13 +43,15 @@ pub enum Policy {
     KeepAll,
     /// No unsynced call survives.
     DropUnsynced,
-    /// The first few, as many as the seed says.
+    /// A prefix of the unsynced calls survives, with a length chosen by the seed.
     KeepPrefix(u64),
     /// A random subset, chosen by the seed.
     KeepSome(u64),
-    /// All, but of the last write only the sectors that the seed chooses.
+    /// All unsynced calls survive, but the last write is torn: only the sectors that the seed chooses
+    /// are kept.
     TearLast(u64),
-    /// All file contents, but no creation, rename or removal without a directory sync.
+    /// All file contents survive, but creations, renames and removals are lost unless their directory
+    /// was synced.
     HoldNames,
 }
 
@@ -116,7 +118,7 @@ impl Call {
     }
 }
 
-/// How the next calls go wrong.
+/// An injected I/O error, and the disk operation that it hits.
 #[derive(Clone, Copy, Debug)]
 struct Fault {
     call: u64,
@@ -131,7 +133,7 @@ struct Inner {
     /// Content at the beginning of the journal; all durable.
     origin: Image,
     journal: Vec<Call>,
-    /// Whether the journal forgets what became durable.
+    /// Whether operations are dropped from the journal once they are durable.
     forgets: bool,
     /// Whether the machine is off: nothing changes any more.
     off: bool,

@@ -42,9 +42,9 @@ type Page = Box<[u8; PAGE_BYTES]>;
 /// Where a file's durable bytes are.
 #[derive(Debug)]
 enum Base {
-    /// In the machine's file.
+    /// The bytes are in a file on the underlying disk.
     Machine(Arc<dyn DiskFile>),
-    /// In memory: synced, but without a durable name.
+    /// The bytes are in memory, because the file was synced but its directory entry is not durable yet.
     Kept(Vec<u8>),
 }
 
@@ -102,10 +102,10 @@ impl Base {
 #[derive(Debug)]
 struct Content {
     base: Base,
-    /// Length of the base.
+    /// The length of the file's durable content.
     base_len: u64,
-    /// Bytes below this offset still come from the base: the file's shortest length since the last
-    /// sync.
+    /// Bytes below this offset still come from the durable content. It is the file's shortest length
+    /// since the last sync.
     shown_len: u64,
     /// Length as seen here.
     len: u64,
@@ -316,7 +316,8 @@ impl NameChange {
 /// The file names as this process sees them, including changes that are not durable yet.
 #[derive(Debug, Default)]
 struct Names {
-    /// Files by name where this differs from the machine, or is open; `None`: there is none.
+    /// The files that are open or differ from the underlying disk, by path. `None` means that no file
+    /// has that path.
     seen: BTreeMap<PathBuf, Option<Arc<Inode>>>,
     waiting: Vec<NameChange>,
 }
@@ -334,7 +335,8 @@ impl Names {
     }
 }
 
-/// The machine's disk, less what was not synced when the process ended; clones share it.
+/// A wrapper around the real disk that loses unsynced writes when the process ends. Clones share the
+/// same state.
 #[derive(Clone, Debug)]
 pub struct VolatileDisk {
     machine: Arc<dyn Disk>,

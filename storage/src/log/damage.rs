@@ -40,8 +40,9 @@ impl Shared {
 }
 
 impl Log {
-    /// Queues a frame that repeats the vote and says where the log ends. With it, a start can skip
-    /// damage in all earlier frames that a checkpoint covers. It also ends a damaged segment.
+    /// Queues a frame that repeats the Raft vote and records where the log ends, so that startup can
+    /// skip damage in all earlier frames that a checkpoint covers. If the current segment is damaged,
+    /// this write also starts a new one.
     pub fn restate(&self) {
         self.submit(|queue| Ok(Op::Restate(queue.last.map_or(0, |last| last + 1))));
     }

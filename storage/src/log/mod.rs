@@ -77,13 +77,13 @@ struct Shared {
     locked: Arc<LockedDir>,
     /// Locked before `index` when both are needed.
     queue: Mutex<Queue>,
-    /// What is durable.
+    /// The locations of the durable entries in the segment files.
     index: Mutex<Index>,
     /// Called when the log is poisoned.
     hook: Mutex<Option<FailureHook>>,
-    /// There is work, or it is time to end.
+    /// Signalled when the log thread has work to do, or should stop.
     work: Condvar,
-    /// Something became durable, or never will.
+    /// Signalled when queued operations have become durable, or never will.
     settled: Condvar,
     counters: Counters,
     damage: Mutex<damage::Damage>,
@@ -210,7 +210,7 @@ impl Log {
         &self.guard.shared
     }
 
-    /// Returns the mark of the last purged entry; `None` if the log was never purged.
+    /// Returns the index and Raft log id of the last purged entry; `None` if the log was never purged.
     pub fn purged(&self) -> Option<Mark> {
         self.shared().queue.lock().marks.purged.clone()
     }
@@ -334,7 +334,7 @@ impl Log {
         if first >= end {
             return Ok(entries);
         }
-        // Whatever is not in memory is durable, so the index has it.
+        // An entry that is not in memory is durable, so it can be found through the segment index.
         let memory_from = queue.cached_from().unwrap_or(u64::MAX).clamp(first, end);
         let recent: Vec<Entry> = queue
             .cached(memory_from)

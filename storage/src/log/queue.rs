@@ -64,7 +64,8 @@ pub(super) struct Queue {
     /// Number of ops ever queued, and of those that are durable.
     pub(super) queued: u64,
     pub(super) durable: u64,
-    /// Marks as callers see them; the vote only once it is durable.
+    /// The vote, commit position and purge position as callers see them. A vote appears here only once
+    /// it is durable.
     pub(super) marks: Marks,
     pub(super) committed_unsaved: bool,
     pub(super) last: Option<u64>,

@@ -16,15 +16,15 @@ use crate::segment::chain::Tail;
 use crate::segment::frame::FrameBuilder;
 use crate::segment::index::Extent;
 
-/// Ops and bytes of entries in one frame at most, unless a single op has more: bounds the frame, not
-/// the throughput.
+/// The limits on the operations and on the bytes of entries in one frame; a single operation may exceed
+/// the byte limit. They bound the size of a frame, not the throughput.
 const BATCH_OPS_MAX: usize = 4096;
 const BATCH_BYTES_MAX: usize = 1024 * 1024;
 
 /// State of the writer between commits.
 pub(super) struct Writer {
     tail: Tail,
-    /// The marks as stored in the segments.
+    /// The vote, commit position and purge position as stored in the segment files.
     marks: Marks,
     segment_bytes: u64,
     frame: FrameBuilder,
@@ -49,7 +49,7 @@ enum IndexChange {
 
 impl Writer {
     pub(super) fn new(tail: Tail, marks: Marks, segment_bytes: u64) -> Self {
-        // Some segments may be left from before a crash.
+        // Look for purged segments to delete, because a crash may have left some behind.
         let is_purging = marks.purged.is_some();
         Self { tail, marks, segment_bytes, frame: FrameBuilder::default(), is_purging }
     }
@@ -103,7 +103,8 @@ impl Writer {
     fn drain(shared: &Shared) -> Batch {
         let mut queue = shared.queue.lock();
         let mut bytes = 0;
-        // The limit applies to the bytes before an operation, so even an oversized one is written.
+        // Only the bytes before an operation count against the limit, so that even an oversized
+        // operation is written.
         let fits = |op: &&Op| {
             let before = bytes;
             bytes += op.bytes();
@@ -133,7 +134,8 @@ impl Writer {
     ) -> Result<(), Error> {
         let syncs = syncs(&batch.ops);
         let frame = &mut self.frame;
-        // The writer keeps its old marks until the frame is on disk.
+        // Work on a copy, so that the writer keeps its old vote, commit position and purge position
+        // until the frame is on disk.
         let mut marks = self.marks.clone();
         frame.clear();
         if let Some(mark) = batch.committed {

@@ -1,8 +1,9 @@
-//! Signed-in buyers, decoded: the session, the user and the default address, which every click reads.
+//! A cache of the decoded rows that every request of a signed-in buyer reads: the session, the user and
+//! the default address.
 //!
-//! A buyer buys once, so filling the cache on the first read would be too late. Apply fills it when
-//! a session is opened or renewed, which pages do just before an opening. It also follows every
-//! change of these rows before readers see its revision, so the cache is never older than the rows.
+//! A buyer buys once, so filling the cache on the first read would be too late. It is filled when a
+//! command opens or renews a session, which pages do just before a sale opens. Every change to these
+//! rows updates the cache before readers see its revision, so the cache is never older than the rows.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::kernel::key::Key;
@@ -19,7 +20,8 @@ use super::memtable::RowKey;
 /// Room for more than 100 000 buyers. Those who signed in or renewed longest ago leave first.
 const BYTES_MAX: usize = 256 * 1024 * 1024;
 
-/// A default address, or that there is none, is kept under the key of its owner alone.
+/// The cached sessions, users and default addresses of signed-in buyers. A default address, or the
+/// absence of one, is keyed by its owner's id alone.
 #[derive(Default)]
 pub(crate) struct BuyerCache(RwLock<Entries>);
 

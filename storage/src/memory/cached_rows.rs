@@ -11,7 +11,7 @@ use super::memtable::RowKey;
 /// What a row costs besides its bytes: its key, its entry here, and the overhead of decoded fields.
 const ROW_OVERHEAD_BYTES: usize = 512;
 
-/// One row as apply last read or wrote it.
+/// A decoded row, as it was last read or written while applying the log.
 #[derive(Clone, Default)]
 pub(crate) struct CachedRow {
     /// `None`: there is no such row.
@@ -37,7 +37,7 @@ impl CachedRow {
 /// Rows within a budget of bytes; the oldest entry is evicted first.
 #[derive(Default)]
 pub(super) struct Entries {
-    /// Each with its place in `order`.
+    /// The cached rows, each with its key in `order`.
     rows: HashMap<RowKey, (CachedRow, u64), KeyHashBuilder>,
     /// The eviction order. The hash map's own order differs between processes, which would make
     /// disk reads nondeterministic.

@@ -110,8 +110,8 @@ impl LiveIndexes {
     }
 }
 
-/// Spare capacity for undo records that an index keeps: what the entries of one call need. While a
-/// view stays open for long it grows beyond that, and shrinks again afterwards.
+/// The spare capacity that an index keeps in its undo log: enough for the entries of one `apply` call.
+/// The log grows beyond that while a view stays open for long, and shrinks again afterwards.
 const UNDO_CAPACITY_MAX: usize = 8 * 1024;
 
 /// The keys of one index.
@@ -120,7 +120,7 @@ struct LiveIndex {
     now: KeySet,
     /// Keys that were added or removed since the oldest view began, in that order.
     undo_log: VecDeque<UndoRecord>,
-    /// How many undo records were dropped before these.
+    /// How many records were pruned from the front of `undo_log`.
     pruned: usize,
 }
 
@@ -151,8 +151,8 @@ pub(crate) struct IndexCursor {
     revision: u64,
     /// For each key added or removed since the reader began, whether it existed at that time.
     was_there: BTreeMap<Key, bool>,
-    /// The position in the undo log, counting pruned records, up to which records were read or are
-    /// not later than the reader.
+    /// How far the cursor has got in the undo log, counting pruned records. Records before this position
+    /// were either read already, or are not newer than the cursor's revision.
     undo_read: Option<usize>,
     ended: bool,
 }

@@ -20,7 +20,8 @@ const ROW_OVERHEAD_BYTES: usize = 96;
 /// The memory overhead of an older row version, in addition to its value.
 const VERSION_OVERHEAD_BYTES: usize = size_of::<Version>();
 
-/// A blob counts this many times, so that pictures are saved sooner and take less memory than orders.
+/// A blob's size counts this many times towards the memtable's size, so that pictures trigger a
+/// checkpoint sooner and take less memory than orders.
 const BLOB_WEIGHT: usize = 32;
 
 /// The bytes of a row, or `None` for a removed one. An index row has no bytes.
@@ -29,7 +30,7 @@ pub(crate) type Slot = Option<Bytes>;
 /// What a row is found by: its table, and its key there.
 pub(crate) type RowKey = (TableId, Key);
 
-/// Reads whatever is newest: for apply itself.
+/// The revision that reads the newest version of every row. It is used while applying log entries.
 pub(crate) const NEWEST: u64 = u64::MAX;
 
 /// One version of a row.
@@ -57,7 +58,8 @@ impl Row {
     }
 }
 
-/// Which revisions may be asked for: those of open views, and the published one.
+/// The range of revisions that readers may ask for: those of open views, and the one at which new views
+/// begin.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadHorizon {
     /// The oldest revision that a reader may use.
@@ -66,7 +68,7 @@ pub(crate) struct ReadHorizon {
     pub(crate) newest: u64,
 }
 
-/// Written rows.
+/// An in-memory table of the row writes that are not in the state file yet.
 #[derive(Default, Debug)]
 pub(crate) struct Memtable {
     tables: BTreeMap<TableId, SortedMap<SortKey, Row>>,
@@ -96,7 +98,7 @@ impl Memtable {
                 } else {
                     self.bytes = self.bytes.saturating_sub(size(&old.slot));
                 }
-                // The last version that the oldest reader sees is needed, those before it are not.
+                // Keep the version that the oldest reader sees, and drop those before it.
                 let seen = row.older.partition_point(|version| version.revision <= horizon.oldest);
                 for gone in row.older.drain(..seen.saturating_sub(1)) {
                     let bytes = size(&gone.slot) + VERSION_OVERHEAD_BYTES;

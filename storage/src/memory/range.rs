@@ -4,9 +4,11 @@ use std::ops::Bound;
 
 use firstcome_domain::kernel::key::Key;
 
-/// Rows taken out of a memtable under one lock: a few microseconds.
+/// The most rows that a scan copies out of a memtable while it holds the lock, which takes a few
+/// microseconds.
 pub(crate) const BATCH_ROWS_MAX: usize = 64;
-/// Rows looked at under one lock: an old view skips what was written since it began.
+/// The most rows that a scan examines while it holds the lock. This is a separate limit, because an old
+/// view skips the rows that were written since it began.
 pub(crate) const EXAMINED_MAX: usize = 4 * BATCH_ROWS_MAX;
 
 /// Which way a scan or a list goes.
@@ -14,7 +16,7 @@ pub(crate) const EXAMINED_MAX: usize = 4 * BATCH_ROWS_MAX;
 pub enum Direction {
     /// In key order: oldest first.
     Ascending,
-    /// Against it: newest first.
+    /// In reverse key order: newest first.
     #[default]
     Descending,
 }

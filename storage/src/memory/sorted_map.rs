@@ -10,10 +10,10 @@ const LEAF_MAX: usize = if cfg!(test) { 4 } else { 32 };
 
 #[derive(Debug)]
 pub(crate) struct SortedMap<K, V> {
-    /// In order; none is empty.
+    /// The entries, in sorted runs that are themselves in order. No run is empty.
     leaves: Vec<Vec<(K, V)>>,
-    /// The last key of each leaf. A search reads these instead of a cold cache line in each leaf that
-    /// it probes.
+    /// The last key of each leaf. A binary search reads this compact list, which avoids a cache miss in
+    /// each leaf that it probes.
     fences: Vec<K>,
 }
 

@@ -32,13 +32,13 @@ pub use crate::memory::range::Direction;
 type Rows = ReadOnlyTable<&'static [u8], &'static [u8]>;
 type DiskRange = redb::OwnedRange<&'static [u8], &'static [u8]>;
 type Guard = OwnedAccessGuard<&'static [u8]>;
-/// The greatest key of a table, once it was asked for.
+/// The greatest key of a table, cached on first use.
 type LastKey = OnceLock<Option<Key>>;
 
 /// The rows of the last checkpoint: one read transaction, its tables opened once.
 pub(crate) struct BaseLayer {
     path: PathBuf,
-    /// By [`table::position`].
+    /// Each table's handle and cached greatest key, indexed by [`table::position`].
     tables: Vec<Option<(Rows, LastKey)>>,
     blobs: Arc<BlobReader>,
     /// Keeps the file open: redb cannot read once it is closed.
@@ -74,7 +74,8 @@ impl BaseLayer {
 
     fn get(&self, table: TableId, key: &Key) -> Result<Option<Guard>, Error> {
         let Some((rows, last)) = self.table(table) else { return Ok(None) };
-        // Ids ascend with time, so the check that a new one is free needs no search.
+        // A key above the table's last one cannot exist. Ids ascend with time, so checking that a new id
+        // is unused needs no search.
         let last = if let Some(last) = last.get() {
             last
         } else {
@@ -97,8 +98,8 @@ impl BaseLayer {
         rows.range_owned((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
     }
 
-    /// Returns the key of the last row of the file at or before `low`: a packed row that begins
-    /// there may hold keys after `low`.
+    /// Returns the key of the file's last row at or before `low`. A row that packs several index keys
+    /// may begin there and still hold keys after `low`.
     fn row_before(&self, table: TableId, low: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let Some(mut range) = self.range(table, Bound::Unbounded, Bound::Included(low))? else {
             return Ok(None);
@@ -140,7 +141,8 @@ impl RowBytes {
     }
 }
 
-/// The layers, newest first, and the indexes in memory.
+/// The sources that reads merge, newest first: the memtables and the state file. It also holds the
+/// in-memory indexes.
 #[derive(Clone)]
 pub(crate) struct Layers {
     pub(crate) active: Arc<RwLock<Memtable>>,
@@ -313,7 +315,7 @@ struct DiskScan {
     low: Bound<Key>,
     high: Bound<Key>,
     direction: Direction,
-    /// Keys of a packed row that come next.
+    /// The remaining keys of the current stored row, for an index that packs several keys into each row.
     ahead: VecDeque<Key>,
     head: Option<(Key, RowBytes)>,
 }

@@ -50,7 +50,7 @@ impl RowReader<'_> {
         row.map_err(|error| Error::undecodable(self.path(), error))
     }
 
-    /// Reads a row from the layers, in the form that the cache keeps, as valid since revision
+    /// Reads a row from the memtables or the state file, as a cache entry that is valid since revision
     /// `since`.
     pub(crate) fn load(
         &self,
@@ -176,7 +176,8 @@ impl ReadSet {
     }
 }
 
-/// The rows as apply sees them, with the writes of all entries so far.
+/// The view through which commands read rows while they are applied. It includes the writes of all
+/// earlier entries.
 pub(crate) struct ApplyView<'a> {
     rows: RowReader<'a>,
     applied: u64,
@@ -245,7 +246,8 @@ impl RowSource for ApplyView<'_> {
     }
 }
 
-/// The rows as they are after a call of apply. All views that begin before the next call share it.
+/// The state of the rows after one `apply` call. All read views that begin before the next call share
+/// it.
 pub(crate) struct Published {
     pub(crate) layers: Layers,
     pub(crate) cache: Arc<RowCache>,
@@ -253,13 +255,14 @@ pub(crate) struct Published {
     pub(crate) level: Level,
 }
 
-/// What was published and may still have open views, with its revision, the oldest first. A view is open
-/// for as long as it holds its [`Published`], so opening one takes no further lock.
+/// The published states that may still have open views, with their revisions, oldest first. A view is
+/// open for as long as it holds its [`Published`], so opening one takes no further lock.
 #[derive(Default)]
 pub(crate) struct OpenViews(Vec<(u64, Weak<Published>)>);
 
 impl OpenViews {
-    /// Records what new views begin with from now on.
+    /// Registers the state at which new views begin from now on, and forgets those that no view holds
+    /// any more.
     pub(crate) fn add(&mut self, published: &Arc<Published>) {
         self.0.retain(|(_, it)| it.strong_count() > 0);
         self.0.push((published.applied.index(), Arc::downgrade(published)));

@@ -24,7 +24,7 @@ pub struct Place<'a> {
     pub version: u32,
     /// What identifies the file.
     pub file: &'a str,
-    /// Counted from 0.
+    /// The number of the part within its file, counted from 0.
     pub part: u64,
 }
 

@@ -233,7 +233,7 @@ impl Inspection {
                 }
                 continue;
             }
-            // The next start makes an index that the file does not have yet.
+            // Skip an index that the file does not have yet, because the next start builds it.
             if table.is_stored() && !self.meta.indexes.contains(&table.id.0) {
                 continue;
             }

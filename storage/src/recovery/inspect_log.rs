@@ -18,15 +18,15 @@ const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// What the log holds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LogSummary {
-    /// What was purged last.
+    /// The position of the last purged entry.
     pub purged: Option<Mark>,
-    /// Index of the last entry, or of the purged mark.
+    /// The index of the last entry, or of the last purged one if the log is empty.
     pub last: Option<u64>,
     /// Raft's vote.
     pub vote: Option<Bytes>,
-    /// Raft's committed mark.
+    /// Raft's commit position, encoded.
     pub committed: Option<Bytes>,
-    /// Entries after the purged mark.
+    /// The number of entries that were not purged.
     pub entries: u64,
     /// Bytes of those entries.
     pub bytes: u64,
@@ -47,12 +47,13 @@ impl LogFiles {
         Ok(Self(log))
     }
 
-    /// Returns Raft's committed mark, which is encoded.
+    /// Returns Raft's commit position, encoded.
     pub fn committed(&self) -> Option<&Bytes> {
         self.0.marks.committed.as_ref()
     }
 
-    /// Reads every entry, and returns their count and size together with Raft's marks.
+    /// Reads every entry, and returns their count and size together with Raft's vote, commit position
+    /// and purge position.
     pub fn summary(&self) -> Result<LogSummary, Error> {
         let mut entries = 0;
         let mut bytes = 0;

@@ -31,7 +31,8 @@ use crate::error::Error;
 const PREFIX: &str = "log.";
 /// The number of the first segment of a directory.
 const FIRST: u64 = 1;
-/// A segment doubles in size, with each step within these bounds. Appends wait while a step is zeroed.
+/// A segment file grows by doubling, with each step between `GROWTH_MIN` and `GROWTH_MAX`. Appends wait
+/// while the new space is zeroed.
 const GROWTH_MIN: u64 = 64 * 1024;
 const GROWTH_MAX: u64 = 256 * 1024;
 
@@ -54,7 +55,7 @@ pub(crate) fn is_among(names: &[OsString]) -> bool {
     names.iter().any(|name| number(name).is_some())
 }
 
-/// Where the next frame goes.
+/// The end of the log's current segment, where the next frame is written.
 #[derive(Debug)]
 pub(crate) struct Tail {
     segment: Arc<Segment>,
@@ -119,7 +120,7 @@ impl Tail {
     ) -> Result<(), Error> {
         let dir = self.segment.path.parent().unwrap_or(Path::new("")).to_owned();
         let number = self.segment.number + 1;
-        // One frame is left for the seal.
+        // Skip one frame number, which is for the frame that seals the current segment.
         let next = create(disk, &dir, number, self.frame + 1, &self.identity, marks, earlier)?;
         disk.sync_dir(&dir).map_err(|error| Error::io(&next.segment.path, error))?;
         let mut seal = FrameBuilder::default();
@@ -182,7 +183,7 @@ struct FramePosition {
     len: usize,
 }
 
-/// Everything the files say.
+/// The log as it was read from its segment files.
 #[derive(Debug)]
 pub(crate) struct LoadedLog {
     pub(crate) marks: Marks,
@@ -192,7 +193,7 @@ pub(crate) struct LoadedLog {
     len: u64,
     /// The last frame of each segment.
     last_frames: Vec<FramePosition>,
-    /// Segments to delete: one that was being made, and those before a gap.
+    /// The segments to delete: one whose creation was interrupted, and those before a gap.
     pub(super) abandoned: Vec<PathBuf>,
     /// Damage that was skipped: see [`super::salvage`].
     pub(crate) gap: Option<Gap>,
@@ -204,7 +205,7 @@ pub(crate) struct Gap {
     pub(crate) error: Error,
     /// The last segment that has damage.
     pub(crate) segment: u64,
-    /// The index from which on the intact frames tell the whole log.
+    /// The log index from which on the intact frames hold every entry.
     pub(super) known_from: u64,
 }
 
@@ -260,7 +261,7 @@ pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<LoadedLog,
     numbers.sort_unstable();
     let mut replay = Replay::default();
     let abandoned = replay.segments(disk, dir, open, &numbers)?;
-    // The oldest ones are removed only when their entries are purged.
+    // The first segment is deleted only after a purge, so without one its absence is damage.
     if replay.marks.purged.is_none() && numbers.first().is_some_and(|first| *first > FIRST) {
         return Err(missing(&dir.join(name(FIRST))));
     }
@@ -286,7 +287,7 @@ fn is_being_made(bytes: &[u8], number: u64) -> bool {
     frame::find(bytes, end, number) == FrameLookup::Nothing && !frame::any_from(bytes, end, number)
 }
 
-/// Reads segment after segment.
+/// Rebuilds the log's index by reading its segments in order.
 #[derive(Default)]
 pub(super) struct Replay {
     identity: Option<FileIdentity>,

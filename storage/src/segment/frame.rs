@@ -231,7 +231,7 @@ pub(crate) enum FrameLookup<'a> {
         /// Where the next frame begins.
         next: usize,
     },
-    /// Zeros, or a frame whose writing was cut short.
+    /// No frame is here: the space holds zeros, or a frame whose write was interrupted.
     Nothing,
     /// Neither a valid frame nor an interrupted write: the bytes are corrupt.
     Damage(&'static str),

@@ -22,7 +22,7 @@ pub struct Entry {
     pub bytes: Bytes,
 }
 
-/// A position that was purged: the index, and Raft's own encoding of its log id.
+/// The position up to which the log was purged: the index, and Raft's own encoding of its log id.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Mark {
     /// Last index that is gone.
@@ -31,7 +31,7 @@ pub struct Mark {
     pub bytes: Bytes,
 }
 
-/// What the log remembers besides entries.
+/// What the log stores besides its entries: Raft's vote, the commit position and the purge position.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Marks {
     pub(crate) vote: Option<Bytes>,

@@ -1,7 +1,7 @@
 //! Reads the intact end of a log whose older frames are damaged or missing.
 //!
-//! Each checkpoint has the log repeat its vote and say where it ends. So the frames after the damage
-//! can show that nothing is lost but entries that the checkpoint holds already.
+//! At each checkpoint, the log writes a frame that repeats its vote and records where it ends. So the
+//! frames after the damage can prove that only entries which the checkpoint already holds were lost.
 
 use std::path::Path;
 
@@ -11,8 +11,8 @@ use crate::db::file::FileIdentity;
 use crate::disk::Disk;
 use crate::error::Error;
 
-/// Reads the log of `owner`, skipping damage if its end has a vote. The caller must then check
-/// [`LoadedLog::require_covered`]. Writes nothing.
+/// Reads the log of `owner`, without writing. Skips damaged frames if the intact ones after them include
+/// the Raft vote. The caller must then check [`LoadedLog::require_covered`].
 pub(crate) fn load(
     disk: &dyn Disk,
     dir: &Path,

@@ -55,7 +55,8 @@ impl Shared {
         let slice = saved.indexes.slice(&live);
         let (rows, live_changes, meta) = {
             let mut applier = self.applier.lock();
-            // Apply may have failed while this waited for it.
+            // Check again, because applying entries may have failed while this thread waited for the
+            // lock.
             self.check()?;
             if applier.meta == saved.meta {
                 self.unsaved_bytes.store(0, Ordering::Relaxed);
@@ -73,7 +74,8 @@ impl Shared {
         };
         self.notify_taken();
         self.log.restate();
-        // The barrier: a state ahead of its own log cannot start after a power loss.
+        // Wait until the log is durable first: a state that is ahead of its own log cannot start after a
+        // power loss.
         seeded::unless(Bug::CheckpointAheadOfLog, || self.log.wait_durable())?;
         let began = Instant::now();
         saved.indexes.append(slice, Some(&live_changes), &meta);
@@ -91,8 +93,8 @@ impl Shared {
         }
         let has_blobs = rows.read().newest().any(|(id, _)| table::has_blobs(id));
         if has_blobs {
-            // Returns freed pictures to the system at once. The allocator would keep them for ten
-            // seconds, and they would take as much memory as those in use.
+            // Returns the memory of saved pictures to the system at once. The allocator would keep it
+            // for ten seconds, and it would add up to as much as the pictures in use.
             drop(rows);
             firstcome_allocator::purge();
         }

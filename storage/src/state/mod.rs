@@ -105,14 +105,16 @@ pub struct Committed {
 pub struct Decided {
     /// The answer, as it was encoded for the receipt and the reply.
     pub outcome: OutcomeBytes,
-    /// The stamp that decided it; an earlier one for a replay.
+    /// The revision and log time of the entry that decided the command. For a retry with the same
+    /// idempotency key, that is an earlier entry.
     pub decided: Stamp,
-    /// Whether it came from a receipt.
+    /// Whether the outcome was replayed from an earlier command with the same idempotency key.
     pub replayed: bool,
 }
 
 impl Decided {
-    /// Returns whether the command has no outcome: see [`State::skip_failed_commands`].
+    /// Returns whether the command was skipped because its rule panicked, and so has no outcome. See
+    /// [`State::skip_failed_commands`].
     pub fn is_skipped(&self) -> bool {
         self.outcome.0.is_empty()
     }
@@ -134,9 +136,9 @@ pub(crate) struct Shared {
     pub(crate) path: PathBuf,
     pub(crate) log: Log,
     pub(crate) options: StateOptions,
-    /// What apply works on.
+    /// The mutable state that log entries are applied to.
     pub(crate) applier: Mutex<Applier>,
-    /// What new views begin with: replaced after each call of apply.
+    /// The state at which new read views begin. It is replaced after each `apply` call.
     published: RwLock<Arc<Published>>,
     pages: PageCheck,
     /// The open file, and its applied position. Held during a checkpoint, a snapshot or an install,
@@ -150,9 +152,9 @@ pub(crate) struct Shared {
     unsaved_bytes: AtomicUsize,
     skips_failed_commands: AtomicBool,
     wake: Mutex<Wake>,
-    /// The checkpoint thread has something to do.
+    /// Signalled when the checkpoint thread has something to do.
     wanted: Condvar,
-    /// A checkpoint has taken the active memtable, or the state is poisoned.
+    /// Signalled when a checkpoint has taken the active memtable, or the state is poisoned.
     taken: Condvar,
 }
 
@@ -177,7 +179,8 @@ struct Wake {
 
 struct ThreadGuard {
     shared: Arc<Shared>,
-    /// `None` if inline: the calling thread saves when there is enough.
+    /// The checkpoint thread. With `None`, the thread that applies entries saves a checkpoint itself
+    /// once enough writes have accumulated.
     thread: Option<Mutex<Option<JoinHandle<()>>>>,
 }
 
@@ -300,8 +303,8 @@ impl State {
         if result.is_ok() {
             shared.publish(&mut applier);
         }
-        // Under the lock, so that a checkpoint that takes these rows resets the counter after this
-        // store.
+        // Store this under the applier's lock, so that a checkpoint that takes these rows resets the
+        // counter after the store and not before it.
         shared.unsaved_bytes.store(unsaved, Ordering::Relaxed);
         // Record a failure under the lock too, so that no checkpoint can take the rows of a
         // half-applied call.
@@ -457,7 +460,8 @@ impl State {
         shared.check()?;
         let (db, meta, file) = writer.finish()?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&shared.blobs), Arc::clone(&shared.locked)));
-        // Before the swap: a state that cannot be read must not replace one that works.
+        // Build the indexes and load the new state before the files are swapped, because a state that
+        // cannot be read must not replace one that works.
         let meta =
             file::catch_corruption(&shared.path, || reindex::ensure(&db, &shared.path, meta))?;
         let without = seeded::index_lost_with_snapshot();
@@ -599,7 +603,7 @@ impl Shared {
     /// Makes new read views begin with the applier's current rows and layers.
     fn publish(&self, applier: &mut Applier) {
         let published = applier.publish();
-        // The old one may hold the last reference to a memtable, which must not be freed under the lock.
+        // Drop the old state outside the lock, because it may hold the last reference to a memtable.
         let old = std::mem::replace(&mut *self.published.write(), published);
         drop(old);
     }

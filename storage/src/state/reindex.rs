@@ -63,7 +63,8 @@ pub(crate) fn fill_live(
                 let low = live_from_key(layers, mark)?.map_or(Bound::Unbounded, Bound::Included);
                 each_index_row(layers, table::require(*table)?, low, &mut fill)?;
             }
-            // An earlier release wrote the file, and it is only being inspected.
+            // The file lacks an index that lists the needed rows, so scan the whole table. This happens
+            // only when a file from an earlier release is inspected.
             LiveRows::Listed(indexes) if !indexes.iter().all(|it| meta.indexes.contains(&it.0)) => {
                 each_index_row(layers, table::require(*table)?, Bound::Unbounded, &mut fill)?;
             }
@@ -148,8 +149,7 @@ fn delete_unknown(txn: &redb::WriteTransaction, path: &Path) -> Result<(), Error
     Ok(())
 }
 
-/// Fills an index in ascending order, as packed rows need it, holding at most `keys_max` keys in
-/// memory.
+/// A max-heap of the lowest keys that come after those of the previous pass.
 pub(crate) fn build_index(
     layers: &Layers,
     txn: &redb::WriteTransaction,

@@ -12,7 +12,8 @@ const STEP_BYTES: usize = 1 << 20;
 /// How far a scrub has come. A scrub reads both databases and the log once, past the kernel's cache.
 #[derive(Clone, Copy, Default, Debug)]
 pub enum Scrub {
-    /// The pages that nobody has read since the start come first, because they have no hash yet.
+    /// The first step verifies the pages that were not read since startup, because no hash is recorded
+    /// for them yet.
     #[default]
     Unread,
     /// The next offset in the state file.

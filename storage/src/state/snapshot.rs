@@ -41,7 +41,7 @@ use crate::dir::{LockedDir, NewState};
 use crate::error::Error;
 
 const FORMAT: u8 = 1;
-/// Tables of rows have lower numbers, indexes this one and higher ones.
+/// The lowest table id of an index. Primary tables have lower ids.
 const FIRST_INDEX: TableId = TableId(1000);
 /// A chunk is sent when it has reached this size: 1 MiB less the largest usual row.
 const CHUNK_BYTES: usize = 1000 * 1024;
@@ -204,7 +204,8 @@ impl SnapshotReader {
                 break;
             }
         }
-        // A table that became empty is sent like one that never had a row.
+        // Leave an empty table out of the row counts, so that it looks the same as one that never had a
+        // row.
         if sent > 0 {
             *self.rows.entry(table.id.0).or_default() += sent;
         }
@@ -227,7 +228,8 @@ fn put_row(chunk: &mut Vec<u8>, table: Table, key: &[u8], value: &[u8]) {
     chunk.extend_from_slice(value);
 }
 
-/// A snapshot coming in: one transaction into `state.new.N.redb`, committed by the install.
+/// Writes an incoming snapshot to `state.new.N.redb`, in one transaction that is committed when the
+/// snapshot is installed.
 pub struct SnapshotWriter {
     path: PathBuf,
     /// Declared before the database: a transaction must not outlive it.

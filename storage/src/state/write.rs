@@ -34,10 +34,12 @@ use crate::state::index_file::Changes;
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
 const HASHES_MAX: usize = 100_000;
 
-/// New rows share blocks of this size, because the next checkpoint frees them together.
+/// New rows are allocated together in blocks of this size, because the next checkpoint frees them all at
+/// once.
 const ARENA_BYTES: usize = 32 << 10;
 
-/// What apply owns: the layers it writes to, how far they are, and what it keeps beside them.
+/// The state that applying log entries works on: the memtables and indexes that it writes to, their
+/// applied position, and its caches and bookkeeping.
 pub(crate) struct Applier {
     pub(crate) layers: Layers,
     pub(crate) meta: StateMeta,
@@ -144,7 +146,8 @@ impl Applier {
         read_set: &ReadSet,
         horizon: ReadHorizon,
     ) -> Result<(), Error> {
-        // First the level: the entry that raises it may write rows that only the new level has.
+        // Update the feature level first, because the entry that raises it may write rows that only the
+        // new level supports.
         for change in &changes {
             if let Some(AnyRow::FeatureLevel(row)) = &change.after {
                 self.meta.level = known_level(row, self.layers.base.path())?.0;
@@ -229,7 +232,8 @@ impl Applier {
         if let Some(hash) = read_set.hash(table, key) {
             return Ok(hash);
         }
-        // Retention reads rows through a list, which keeps no hashes, so the row is read again.
+        // Read the row again to hash it. This happens when retention removes rows, which it finds
+        // through a list that records no hashes.
         let found = self.layers.get(table, key, NEWEST)?.ok_or_else(|| {
             Error::Invariant(format!("a change names row {key:?} of table {}", table.0))
         })?;

@@ -25,8 +25,8 @@ use crate::request::sheet::{self, Line, Table};
 /// Maximum number of characters of a cell that an error quotes.
 const SHOWN_CHARS_MAX: usize = 40;
 
-/// Which shop a file was made for. Only in our own format is every odd cell an error; see
-/// [`super::foreign`].
+/// Whether a file is in this shop's own format or is another shop's export. Every invalid cell is an
+/// error in our own format, while other exports are read more leniently: see [`super::foreign`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     Own,
@@ -46,11 +46,11 @@ pub(super) struct Reader<'a> {
     pub(super) unclear_status: BTreeSet<usize>,
     /// The currency of a price that names none: from its column's title, or else the shop's.
     currency: Option<Currency>,
-    /// The decimal separator of its numbers of units, if the file shows which it is.
+    /// The decimal separator in the file's stock quantities, if it can be inferred from the file.
     units_mark: Option<char>,
-    /// The file uses O for yes, so X means no.
+    /// Whether the file uses the letter O for yes, in which case X means no.
     has_circles: bool,
-    /// The position of the regular price, if the column that is read has the sale price.
+    /// The index of the "Regular price" column, if the imported price column holds the sale price.
     pub(super) regular_price: Option<usize>,
     zone: Option<Zone>,
     now: Millis,
@@ -338,13 +338,14 @@ pub(super) fn encoded(url: &str) -> String {
     })
 }
 
-/// Returns the decimal separator of a file's numbers of units, if all the cells that prove one agree. The
-/// stock column decides. If it proves nothing, the prices do, but only in another shop's export: one program
-/// wrote all its numbers, whereas a person may mix their styles.
+/// Infers the decimal separator of a file's stock quantities from its unambiguous cells, or returns
+/// `None` if they disagree or there are none. If the stock column has no such cell, uses the prices, but
+/// only in another shop's export: one program wrote all its numbers, whereas a person may mix styles.
 fn units_mark(table: &Table, origin: Origin) -> Option<char> {
     let marks = |columns: &[&str]| -> BTreeSet<char> {
         let cells = table.lines.iter().flat_map(|line| {
-            // A workbook's numbers have a point in every locale.
+            // Skip a workbook's numeric cells: they have a decimal point in every locale, so they reveal
+            // nothing.
             columns.iter().filter(|it| !line.is_number(it)).filter_map(|it| line.filled(it))
         });
         cells.filter_map(number::decimal_mark).collect()

@@ -90,7 +90,8 @@ fn new_sku<'a>(entry: &'a Entry, product: &Product) -> Option<&'a str> {
     entry.sku.as_deref().filter(|new| old != Some(new))
 }
 
-/// Whether the entry has an empty cell where the product has a value of its own.
+/// Checks whether the imported line leaves a cell empty for which the product has a value that is not
+/// inherited.
 pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
     let extra = &product.extra;
     entry.empty.iter().any(|column| match *column {

@@ -38,7 +38,8 @@ pub(super) const OPTION_COLUMNS: [(&str, &str); 3] = [
     ("option3_name", "option3_value"),
 ];
 
-/// A layout with these columns, and with those that every layout may have.
+/// Builds a file layout from the given required and optional columns, plus the optional columns that all
+/// layouts share.
 #[rustfmt::skip]
 macro_rules! layout {
     ([$($required:ident),*], [$($optional:ident),*]) => {
@@ -124,7 +125,7 @@ pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem>
     let at = sheet::pointer(header.number);
     for title in &table.unknown {
         let columns = BY_NAME.required.iter().chain(BY_NAME.optional).map(|column| column.name);
-        // Skip `published`: "Publisher" is a real word, not a typo.
+        // Do not suggest `published`, or a column titled "Publisher" would be refused as a typo of it.
         let mut absent = columns.filter(|name| !header.has(name) && *name != PUBLISHED.name);
         if let Some(meant) = absent.find(|name| is_misspelled(title, name)) {
             let detail =

@@ -156,8 +156,9 @@ pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     }
 }
 
-/// Marks the products of another shop's layout that a column such as "Available for sale" withholds. Tills
-/// copy those layouts and add such a column. Their other unread columns raise no doubt.
+/// Adds an import warning to each product for which a column such as "Available for sale" says no.
+/// Point-of-sale systems copy other shops' export layouts and add such a column. The other unrecognised
+/// columns of those layouts cause no warning.
 pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
     for (place, title) in table.header.unread().filter(|it| is_about_availability(it.1)) {
         let is_withheld = |line: &&Line| {

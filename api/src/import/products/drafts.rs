@@ -10,9 +10,11 @@ use super::matching::Target;
 pub(super) struct Publish {
     /// Staff asked to publish products even if they have import warnings.
     pub(super) is_requested: bool,
-    /// Staff have mapped columns or left them out, which may have removed the doubts of an earlier import.
+    /// Whether staff have mapped or omitted columns, which may have resolved the warnings of an earlier
+    /// import.
     pub(super) has_mapping: bool,
-    /// Staff have left a column out. That alone publishes the unedited drafts that the column had caused.
+    /// Whether staff have omitted a column from the import. That is enough to publish the unedited
+    /// products that became drafts because of that column.
     pub(super) omits_columns: bool,
 }
 
@@ -50,7 +52,8 @@ pub(super) fn decide(
     };
     let is_waiting =
         stored.extra.is_draft && stored.extra.parent.is_none() && in_file != Some(true);
-    // Adding each variant gives the parent a new version. Any further version is an edit by staff.
+    // Creating the product and adding each variant raise its version by one. A higher version means that
+    // staff have edited it.
     let is_unedited = stored.row.version <= 1 + stored.extra.variants.len() as u64;
     let is_resolved = is_repeat && is_unedited && !has_doubts;
     // If no import warning explains why the product is a draft, staff hid it, so it stays hidden.

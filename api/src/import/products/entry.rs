@@ -30,7 +30,8 @@ pub(super) struct Entry {
     pub(super) stock: Option<u64>,
     /// Another shop's export has no stock count for it, so a new product gets no units.
     pub(super) is_stock_unknown: bool,
-    /// Why its stock cannot be read. That is an error only for a new product, because no other gets stock.
+    /// Why the stock cell cannot be parsed. That is an error only for a new product, because an import
+    /// never changes the stock of an existing one.
     pub(super) stock_fault: Option<StockFault>,
     /// The values of the product's flags, keyed by their names in [`PRODUCT_FLAGS`].
     pub(super) flags: BTreeMap<&'static str, bool>,
@@ -93,9 +94,9 @@ impl Entry {
         }
     }
 
-    /// Returns the entry's fields as texts, which are hashed to derive the product's id. Release
-    /// 0.1.0 hashed only the first nine, so the others are included only when set. A file imported
-    /// with that release therefore still yields the same ids.
+    /// Returns the entry's fields as texts, which are hashed to derive the product's id. Release 0.1.0
+    /// hashed only the first nine fields, so the others are included only when set. A file imported with
+    /// that release therefore still yields the same ids.
     fn content(&self) -> Vec<String> {
         let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![
@@ -113,7 +114,7 @@ impl Entry {
             (self.flags.get("returnable") == Some(&false)).then(|| "not returnable".to_owned()),
         );
         parts.extend(self.ships_from.map(rfc3339::format_date));
-        // The first three flags are written above, in the form that released versions hashed.
+        // Skip the first three flags: they were already added, in the form that earlier releases hashed.
         let later = PRODUCT_FLAGS.iter().skip(3).filter(|flag| is_on(flag.name));
         parts.extend(later.map(|flag| flag.name.replace('_', " ")));
         parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
@@ -143,12 +144,12 @@ pub(super) struct Family {
     pub(super) variants: Vec<Entry>,
     /// Another shop's handle for the product; distinguishes products that are otherwise identical.
     pub(super) handle: Option<String>,
-    /// Whether the head has no line of its own, and is only the id or SKU that variants name as
-    /// their parent.
+    /// Whether the parent product has no line in the file, and is known only by the id or SKU that its
+    /// variants refer to.
     pub(super) is_reference: bool,
     /// Import warnings that make a new product a draft, as `(line, warning, column title)`.
     pub(super) doubts: Vec<(usize, Note, String)>,
-    /// It is a draft only because its status could not be read.
+    /// Whether the product is a draft only because its status cell could not be understood.
     pub(super) has_unclear_status: bool,
 }
 

@@ -9,7 +9,8 @@ const REFERENCE_BYTES_MAX: usize = 33;
 /// Converts HTML to plain text. With `keeps_lines`, line breaks in the source are kept, as in
 /// `WordPress`.
 pub(super) fn text(html: &str, keeps_lines: bool) -> String {
-    // A lower-case copy with the same offsets, for finding the end of a script.
+    // A lowercase copy with the same byte offsets, for finding a closing tag such as `</script>` in any
+    // case.
     let lower = html.to_ascii_lowercase();
     let mut text = Text { keeps_lines, ..Text::default() };
     let mut at = 0;
@@ -107,7 +108,8 @@ impl Text {
     fn words(&mut self, source: &str) {
         for c in unescape(source).chars() {
             if c == '\n' && self.keeps_lines {
-                // After `<br>` or `</li>`, the line has ended already.
+                // Ignore a newline directly after `<br>` or `</li>`, because the tag has already ended
+                // the line.
                 if !std::mem::take(&mut self.is_after_tag) || self.breaks == 0 {
                     self.breaks = 2.min(self.breaks + 1);
                 }

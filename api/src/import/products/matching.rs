@@ -1,8 +1,8 @@
-//! Matches each family of a file to a product.
+//! Matches each family (a product with its variants) in an imported file to a stored product.
 //!
-//! In this order: by its id, by its SKU, by a variant's id or SKU, by the id that an earlier import
-//! derived from the same lines, and by its name. A name alone is ambiguous, so a changed line that
-//! matches only by name needs `same_name`.
+//! It tries, in this order: the family's id, its SKU, a variant's id or SKU, the id that an earlier
+//! import derived from the same lines, and its name. A name alone is ambiguous, so if a line matches
+//! only by name and differs from the product, the parameter `same_name` must say what to do.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -22,10 +22,11 @@ use crate::request::fields::Fields;
 
 /// Products that are read at a time.
 const PAGE_ROWS: usize = 200;
-/// Products of one name that a line is compared with, so that the work stays linear.
+/// The maximum number of stored products with the same name that a line is compared with, which keeps
+/// the work linear.
 const NAMESAKES_MAX: usize = 16;
 
-/// What to do with a changed line that has the name of a product.
+/// What to do with an imported line that has the same name as a stored product, but differs from it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SameName {
     Refuse,
@@ -45,7 +46,7 @@ pub(super) enum Target {
     Unclear,
 }
 
-/// Products by their folded name.
+/// Stored products by their name, normalised to ignore case and spacing.
 type Namesakes = BTreeMap<String, VecDeque<Arc<Product>>>;
 
 /// Decides for each family (a product with its variants) whether it is new or which stored product
@@ -73,7 +74,8 @@ pub(super) fn targets(
     let mut namesakes: Namesakes =
         open.iter().map(|(name, ..)| (name.clone(), VecDeque::new())).collect();
     let mut used_names = find_namesakes(rows, &taken, &mut namesakes);
-    // Match identical lines first, so that a changed line cannot take their product.
+    // First match the lines that are identical to a stored product, so that a different line with the
+    // same name cannot claim that product.
     open.retain_mut(|(name, family, target)| {
         let Some(products) = namesakes.get_mut(name) else { return true };
         let is_same = |product: &Arc<Product>| {

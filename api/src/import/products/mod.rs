@@ -1,7 +1,8 @@
-//! A file of products.
+//! Imports a file of products.
 //!
-//! One reader per format turns lines into families (`own`, `shopify`, `woocommerce`). `matching`
-//! finds each family's product, `plan` decides on the commands, and `work` runs them.
+//! One reader per format (`own`, `shopify`, `woocommerce`) groups lines into families, each a product
+//! with its variants. `matching` finds each family's stored product, `plan` decides on the commands, and
+//! `work` runs them.
 
 mod cells;
 mod changes;
@@ -94,8 +95,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                     .map_err(refusal)?;
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
-                // Skip the check at feature level 1, which has no drafts, and for our
-                // own export, which is unambiguous.
+                // Do not look for reasons to import products as drafts at feature level 1, which has no
+                // drafts, or in our own export, which is unambiguous.
                 if rows.level().has(Feature::ProductDetails) && !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }
@@ -126,7 +127,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
             unread::columns(&table).for_each(|column| report.note_values(column));
         }
         drop(table);
-        // Lines with other errors are not planned, so it stays unknown whether their stock is needed.
+        // Report unreadable stock on lines that already have errors. Those lines never reach the
+        // planner, so it stays unknown whether they are new products, which need stock.
         for entry in families.iter().flat_map(Family::entries) {
             if entry.is_wrong {
                 entry.require_stock(&mut fields);

@@ -38,7 +38,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
     let mut entries = Vec::new();
     let mut named = None;
     for (at, line) in table.lines.iter().enumerate() {
-        // A name that is written once holds for the variants below it.
+        // A variant's line without a name, id or parent belongs to the product that was last named above
+        // it.
         let is_variant = ["options", "option1_value"].iter().any(|it| line.filled(it).is_some());
         let is_alone =
             ["name", "product_id", "parent_id"].iter().any(|it| line.filled(it).is_some());
@@ -72,8 +73,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
             families.len() - 1
         });
         let family = &mut families[place];
-        // A variant cannot be a draft by itself, so it is discontinued instead. In our own export,
-        // the flag only repeats the parent's.
+        // A single variant cannot be a draft, so import it as discontinued instead. This does not apply
+        // to our own export, where a variant's draft flag only repeats its parent's.
         let is_draft = |entry: &Entry| entry.flags.get("draft") == Some(&true);
         if is_draft(&variant)
             && !is_draft(&family.head)

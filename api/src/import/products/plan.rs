@@ -1,4 +1,4 @@
-//! Turns the families of a file into commands.
+//! Plans the commands that import each product in a file, with its variants.
 
 use firstcome_storage::query::ReadView;
 
@@ -54,7 +54,8 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
         && drafts::drop_dated_prices(&mut family, planner.report);
     let lowest_price = if keeps_prices { None } else { family.lowest_price() };
     let target = match target {
-        // Staff correct their drafts before they publish them. The same lines must not undo that.
+        // Keep the edits that staff made to a draft: importing the same lines again to publish it must
+        // not undo them.
         Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),
         target => target,
     };
@@ -73,14 +74,16 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
             planner.create(id, head, has_variants)
         }
         Target::Named(product) if family.is_reference => Some(planner.as_planned(&product)),
-        // Staff may have edited it since the first import, so nothing else changes.
+        // Only publish the draft. Staff may have edited the product since the first import, so its other
+        // fields are kept.
         Target::Repeated(product) if publishes => {
             let only_draft =
                 Entry { line: head.line, ..Entry::default() }.with("draft", Some(false));
             planner.update(&only_draft, &product, false)
         }
         Target::Named(product) | Target::Repeated(product) => {
-            // Derive the parent's price only from a full set of variants.
+            // Use the lowest variant price as the parent's price only if the file lists as many variants
+            // as the product has.
             if family.variants.len() >= product.extra.variants.len() {
                 head.price = head.price.or(lowest_price);
             }

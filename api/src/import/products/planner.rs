@@ -1,5 +1,5 @@
-//! Plans the commands for one product, and checks what the rules would refuse, so that a dry run
-//! finds it.
+//! Plans the commands that import one product, and checks for errors that the domain rules would refuse,
+//! so that a dry run reports them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -10,7 +10,7 @@ use crate::request::sheet::Line;
 
 const LABELS: &str = "total totals subtotal grandtotal sum 합계 총계 소계 총합 총합계 계 summe gesamt gesamtsumme zwischensumme totale totaal suma 合計 合计";
 
-/// The lines, prices and units of some entries.
+/// A running total over imported lines: their number, and the sums of their prices and stock.
 #[derive(Clone, Copy, Default)]
 struct Sum {
     lines: usize,

@@ -21,10 +21,12 @@ pub(super) const DRAFT: Column = Column::new("draft", &[
 
 const SHOWN: &str =
     "published visible catalog active enabled public listed live online 공개 노출 진열함";
-/// In `WooCommerce`, -1 is a draft, 2 waits for a review, and `search` is not in the catalogue.
+/// Status values that mean a product is hidden. In `WooCommerce`, -1 is a draft, 2 is pending review,
+/// and `search` leaves the product out of the catalogue.
 const HIDDEN: &str = "draft hidden private unpublished unlisted inactive disabled archived offline search -1 2 비공개 숨김 미노출 진열안함";
 
-/// The same words in other languages, and those for stock, which only judge columns that are not read.
+/// More status words for visible and hidden products: translations, and words about availability. They
+/// are used only to judge columns that the import does not read.
 const ALSO_SHOWN: &str = "available instock sichtbar aktiv öffentlich veröffentlicht publié actif publicado activo pubblicato attivo zichtbaar actief 판매중 公開 表示 上架";
 const ALSO_HIDDEN: &str = "unavailable invisible deleted versteckt unsichtbar inaktiv entwurf privat ausgeblendet masqué caché brouillon inactif privé oculto borrador inactivo privado nascosto bozza rascunho verborgen concept dold utkast skjult ukryty szkic piilotettu gizli скрыт черновик 판매중지 非公開 非表示 下書き 隐藏 下架 草稿";
 

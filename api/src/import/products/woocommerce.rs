@@ -49,7 +49,8 @@ pub(super) const LAYOUT: Layout = Layout {
     ignored: &["Is featured?", "Tax status", "In stock?", "Categories"],
     ignores_others: true,
 };
-/// One more than a variant may have, so that too many are refused instead of cut off.
+/// The number of attribute columns that are read. It is one more than the options a variant may have, so
+/// that a variant with too many is refused instead of truncated.
 const ATTRIBUTES: usize = 4;
 /// Product types that are not a single item with a single price.
 const NOT_FOR_SALE: [&str; 5] = ["grouped", "external", "bundle", "composite", "subscription"];
@@ -173,7 +174,8 @@ fn variant(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     }
     Entry {
         options: reader.options(line, &pairs),
-        // 0 is a variation that is switched off; -1 says that its parent is a draft.
+        // In the `published` column, 0 means that the variation is disabled, while -1 only means that
+        // its parent is a draft.
         discontinued: line.all("published").any(|it| it == "0").then_some(true),
         ..offer(line, today, reader)
     }
@@ -196,7 +198,8 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     let column = if is_on_sale { "sale_price" } else { "regular_price" };
     Entry {
         sku: reader.sku(line),
-        // The export has the decimal separator of the shop's locale, and none for thousands.
+        // The export writes prices with the decimal separator of the shop's locale, and without a
+        // thousands separator.
         price: reader.price(line, column, !line.cell(column).contains(',')),
         ..reader.foreign_stock(line).with("no_shipping", Some(is_of_type(line, "virtual")))
     }

@@ -1,4 +1,4 @@
-//! The decisions of staff about single lines: the parameter `assign`.
+//! The query parameter `assign`, with which staff say which order a line of a bank statement belongs to.
 
 use std::collections::BTreeMap;
 
@@ -55,7 +55,7 @@ fn parse(text: &str) -> Option<(usize, Assignment)> {
     Some((line.parse().ok()?, Assignment { order: order.to_owned(), purpose, is_repeat }))
 }
 
-/// Fails if an assignment names a line on which no money has arrived.
+/// Fails if an assignment refers to a statement line that is not an incoming transfer.
 pub(super) fn require_credits(
     assignments: &Assignments,
     credits: &[Credit],

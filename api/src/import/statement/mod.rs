@@ -1,7 +1,7 @@
-//! A bank statement: each incoming line that pays an order becomes a transfer.
+//! Imports a bank statement: each incoming line that pays an order is recorded as a transfer.
 //!
-//! The check decides what each line is for ([`plan`]). Only the confirmed lines become commands, and their
-//! rule checks them again. Nothing is stored of the others.
+//! [`plan`] matches the lines to orders. Only lines that it confirms become commands, which the domain
+//! rules check again. Nothing is stored about the other lines.
 
 mod assignment;
 mod plan;

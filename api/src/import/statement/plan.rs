@@ -37,21 +37,24 @@ const NO_ORDER: &str = "no_order";
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// The maximum age of a transfer. The domain rules refuse older ones.
 const AGE_MAX_MS: i64 = 366 * DAY_MS;
-/// Banks date the transfers of a weekend or a holiday on the next working day.
+/// How far in the future a statement line's date may be. Banks date the transfers of a weekend or a
+/// holiday on the next working day.
 const AHEAD_MAX_MS: i64 = 7 * DAY_MS;
-/// A line that is this much older than its order has a misread date, or is about something else. Nearer
-/// ones pass, because staff may enter an order after its money has arrived.
+/// How long before its order a transfer may be dated. An older line has a misread date, or is about
+/// something else. Some margin is needed, because staff may enter an order after its money has arrived.
 const BEFORE_ORDER_MAX_MS: i64 = 60 * DAY_MS;
 /// Looking for mistyped numbers is slow, so only this many lines get suggestions.
 const SUGGESTED_LINES_MAX: usize = 200;
-/// If more orders than this lack the same amount, the amount suggests none.
+/// The maximum number of orders suggested for a statement line. If more orders than this are waiting for
+/// exactly the line's amount, none is suggested on that basis.
 const SUGGESTIONS_MAX: usize = 10;
-/// How many awaited transfers are compared with a line that names no order.
+/// The maximum number of orders awaiting a transfer that are compared with a statement line that names
+/// no order.
 const AWAITED_MAX: usize = 10_000;
 /// How much of a payer or a text is searched and shown. Banks allow a few hundred characters.
 const TEXT_CHARS_MAX: usize = 600;
 
-/// An incoming line.
+/// An incoming transfer in a bank statement.
 pub(super) struct Line {
     pub(super) body: StatementLineBody,
     /// Present if the line is to be recorded.
@@ -59,7 +62,7 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// Leaves the line for staff.
+    /// Marks the line as undecided for `reason`, so that staff must handle it.
     pub(super) fn leave(&mut self, reason: &str) {
         self.body.outcome = StatementOutcome::Undecided;
         self.body.reason = Some(reason.to_owned());
@@ -80,7 +83,7 @@ pub(super) struct Planner<'r> {
     rows: &'r ReadView,
     keys: &'r FairnessKeys,
     now: Millis,
-    /// The lines of this file that are to be recorded for each order: their amounts and purposes.
+    /// For each order, the amounts and purposes of the lines in this file that will be recorded for it.
     claims: BTreeMap<OrderId, Vec<(i64, Purpose)>>,
 }
 
@@ -98,7 +101,8 @@ impl<'r> Planner<'r> {
         let mut skipped = Skipped::new();
         let digests = self.digests(&statement.credits);
         let mut credits: Vec<_> = statement.credits.iter().zip(digests).collect();
-        // The lines that pay their orders exactly come first, so that no assignment displaces one.
+        // Handle the lines that staff have assigned last, so that none of them takes an order from a
+        // line that pays it exactly.
         credits.sort_by_key(|(credit, _)| assignments.contains_key(&credit.line));
         let mut lines = Vec::new();
         for (credit, digests) in credits {
@@ -126,8 +130,8 @@ impl<'r> Planner<'r> {
         (lines, skipped)
     }
 
-    /// Returns the digests of each credit. Case, spaces and punctuation do not count, because they differ
-    /// between the formats of one bank.
+    /// Returns the hashes by which each incoming transfer is recognised in later imports. They ignore
+    /// case, spaces and punctuation, which differ between a bank's export formats.
     fn digests(&self, credits: &[Credit]) -> Vec<Digests> {
         let mut counts: BTreeMap<String, u32> = BTreeMap::new();
         let mut digest = |credit: &Credit, text: &str| {
@@ -156,8 +160,9 @@ impl<'r> Planner<'r> {
         all
     }
 
-    /// Returns whether an outgoing line names an order that was paid with its amount, is about to be, or is
-    /// still owed that amount.
+    /// Returns whether an outgoing payment may be returning an order's money. It must name the order,
+    /// and its amount must equal the order's paid total, a line of this file that will be recorded for
+    /// it, or what its buyer is still owed.
     fn may_take_back(&self, debit: &Debit) -> bool {
         let text: String = debit.text.chars().take(2 * TEXT_CHARS_MAX).collect();
         let named = numbers::named(self.rows, &text);
@@ -256,7 +261,8 @@ impl<'r> Planner<'r> {
         let named = numbers::named(self.rows, &format!("{} {}", body.payer, body.text));
         let mut orders =
             named.into_iter().map(|id| self.latest(id)).collect::<Result<Vec<_>, _>>()?;
-        // A buyer may quote both the old number and the new one.
+        // Remove duplicates: a buyer may quote the numbers of both an ended order and the order that
+        // reinstates it.
         orders.sort_by_key(|order| order.id);
         orders.dedup_by_key(|order| order.id);
         if orders.len() > 1 {
@@ -268,8 +274,8 @@ impl<'r> Planner<'r> {
         orders.pop().ok_or(NO_ORDER)
     }
 
-    /// Returns whether a line names several paid orders whose totals add up to it. Staff have then
-    /// probably recorded each share by hand.
+    /// Returns whether a statement line names several paid orders whose totals add up to its amount.
+    /// Staff have then probably recorded each order's share by hand.
     fn is_shared_out(&self, body: &StatementLineBody) -> bool {
         let named = numbers::named(self.rows, &format!("{} {}", body.payer, body.text));
         let orders = named.into_iter().filter_map(|id| latest_order(self.rows, id));
@@ -300,8 +306,9 @@ impl<'r> Planner<'r> {
         Ok(end.min(self.now))
     }
 
-    /// Reserves an order for a line, unless another line of this file would make its check wrong. Only
-    /// assigned part payments and money that goes back can share an order.
+    /// Reserves an order for a statement line. Fails if an earlier line of this file is for the same
+    /// order, because each line was validated without the other. Only assigned partial payments and
+    /// money to be paid back can share an order, and an equal amount must be marked as a repeat.
     fn claim(&mut self, command: &StatementRecord) -> Result<(), &'static str> {
         let can_share = |purpose: &Purpose| matches!(purpose, Purpose::Pay | Purpose::PayBack);
         let claims = self.claims.entry(command.order).or_default();
@@ -329,8 +336,8 @@ impl<'r> Planner<'r> {
         }
     }
 
-    /// Suggests orders for the lines that name none: those with a similar number, and the few that still lack
-    /// exactly that amount.
+    /// Suggests orders for the statement lines that name none: orders with a similar number, and orders
+    /// that are waiting for exactly the line's amount, if there are only a few of those.
     fn suggest(&self, lines: &mut [Line]) {
         let mut awaited = awaiting_transfer(self.rows, AWAITED_MAX);
         awaited.retain(|order| !self.claims.contains_key(&order.id));

@@ -1,9 +1,9 @@
 //! Admission of connections: how many may be open, in total and per client.
 //!
-//! A connection that is idle or stalled keeps its slot only until a new one needs it. The client that
-//! holds the most gives way first, and otherwise the connection that has been idle longest, as in nginx.
-//! If none can, a few spare slots remain for health checks. Event streams are never idle;
-//! [`crate::response::stream`] limits them to a share.
+//! An idle or stalled connection keeps its slot only until a new one needs it. A connection of the
+//! client that holds the most is evicted first, and otherwise the one that has been idle longest, as in
+//! nginx. If none can be evicted, a few spare slots remain for health checks. Event streams are never
+//! idle, so [`crate::response::stream`] limits them to a share of the slots.
 
 mod state;
 #[cfg(test)]
@@ -34,10 +34,12 @@ pub(crate) const SPARE_SLOTS: usize = 64;
 const CLOSING_MAX: usize = 512;
 /// How often a busy node checks whether it has room again.
 const ROOM_PAUSE: Duration = Duration::from_millis(2);
-/// How long a node counts as full after a connection found no slot. Slots come and go all the time.
+/// How long a node counts as full after a connection found no slot. The current count alone is
+/// unreliable, because slots are freed and taken all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
-/// Clients that poll without keeping a connection get as many handshakes in this time as the node has
-/// slots. A handshake costs as much as twelve polls, so they then cost about as much as the others.
+/// Paces the polling clients that had to disconnect: in each such period, as many may reconnect as the
+/// node has connection slots. A TLS handshake costs as much as twelve polls, so these clients then cost
+/// about as much as those that stay connected.
 const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
 /// The longest poll interval for a client that does not keep its connection open.
 const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);
@@ -59,7 +61,8 @@ pub(crate) enum Activity {
     Busy,
     /// The connection is waiting for its next request. Holds the number of requests so far.
     Idle(u64),
-    /// It waits for a client that has stopped reading a response or sending a request head.
+    /// The connection is waiting for a client that has stopped reading a response or sending a request
+    /// head.
     Stalled,
 }
 

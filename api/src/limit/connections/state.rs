@@ -10,18 +10,19 @@ use tokio::time::Instant;
 
 use crate::limit::key::Client;
 
-/// A client that has just had a response is likely to be sending its next request.
+/// How long a connection must be idle before it may be evicted. A client that has just received a
+/// response is likely to be sending its next request.
 pub(super) const IDLE_MIN: Duration = Duration::from_millis(250);
 /// A network with this many connections is more than one browser, so its connections are evicted
 /// first.
 pub(super) const LARGE: usize = 16;
-/// How many of the largest holders are searched for a connection to close.
+/// How many of the clients with the most connections are searched for a connection to evict.
 const SEARCHED_MAX: usize = 8;
 
 /// Why a connection can be closed without cutting off work that a client is waiting for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Inactivity {
-    /// Its client has stopped reading or sending. These are closed first.
+    /// The client has stopped reading or sending. Stalled connections are closed before idle ones.
     Stalled,
     /// It is between two requests.
     Idle,
@@ -45,7 +46,7 @@ pub(super) struct State {
     pub(super) closing: usize,
     /// Open connections by address, and by /48 too for IPv6.
     pub(super) by_client: HashMap<Client, usize>,
-    /// The networks with at least [`LARGE`] connections, by that number.
+    /// The networks with at least [`LARGE`] connections, sorted by their number of connections.
     large: BTreeSet<(usize, Client)>,
     /// The evictable connections, numbered in the order in which they became idle or stalled.
     evictable: BTreeMap<u64, Evictable>,

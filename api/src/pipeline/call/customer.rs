@@ -1,4 +1,5 @@
-//! Whose personal data a request carries, and the key that seals it.
+//! Identifies the customer whose personal data a request carries, and provides the key that encrypts
+//! that data.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
@@ -19,7 +20,7 @@ use crate::request::fields::Fields;
 /// The customer whose personal data a request carries.
 pub(crate) struct Customer {
     pub(crate) id: UserId,
-    /// An external user's name at their issuer, if it may not be stored yet.
+    /// An external user's name at their token issuer, if it might not have been stored yet.
     pub(crate) name: Option<ExternalName>,
 }
 

@@ -60,12 +60,13 @@ impl Call {
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
     }
 
-    /// Gives this request back to the limit of the client's IP address.
+    /// Undoes the count of this request against the rate limit of the client's IP address.
     pub(crate) fn refund_address(&self) {
         self.app.limits.refund(self.route.budget, self.address.map(|client| client.ip), None);
     }
 
-    /// Takes back what [`Self::limit_mail`] counted, if the request was refused as a repeat.
+    /// Undoes the count of [`Self::limit_mail`] if the request was refused because of earlier requests
+    /// for the same mailbox.
     pub(crate) fn refund_unsent_mail(&self, problem: &Problem) {
         if let Some(client) = self.address
             && is_repeated_code(problem.code())
@@ -74,7 +75,8 @@ impl Call {
         }
     }
 
-    /// Adds `change` to the sign-in codes that the client's network has not used.
+    /// Adds `change` to the number of unused sign-in codes of the client's network: 1 for a mailed code,
+    /// and -1 for a used one.
     pub(crate) fn count_unused_codes(&self, change: i32) {
         if let Some(client) = self.address {
             self.app.unused_codes.count(&self.app.node, network(client.ip), change);

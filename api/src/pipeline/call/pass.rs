@@ -1,4 +1,5 @@
-//! What a buyer presents with an order or an entry: an access code, and their token's identity claim.
+//! The credentials that a buyer presents with an order or a waitlist entry: an access code, and their
+//! token's identity claim.
 
 use std::sync::Arc;
 
@@ -34,8 +35,8 @@ impl Call {
         if let Some(hash) = access_code {
             self.limit_guesses(customer, hash)?;
         }
-        // The client did not choose to send the claim, so it must not fail an order before the
-        // upgrade is finalized.
+        // Drop the identity claim if the cluster's feature level does not support it yet. The client did
+        // not choose to send it, so it must not make an order fail.
         let is_kept = self.app.node.read(View::level)?.has(Feature::Admission);
         let claim = if is_kept { claim.map(|claim| claim.digest(keys)) } else { None };
         Ok(Pass { access_code, claim })

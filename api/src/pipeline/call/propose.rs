@@ -20,7 +20,8 @@ use crate::openapi::spec::KeyRule;
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 
-/// How long a node may need to apply what was decided for one of its clients.
+/// How long to wait for this node to apply a command that the cluster has decided for one of its
+/// clients.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);
 
 /// Maximum number of attempts for a change without `If-Match`.
@@ -104,8 +105,9 @@ impl Call {
         self.propose_part_if(part, action, None).await
     }
 
-    /// Does the same as [`Self::propose_part`], unless the action's order has another version than
-    /// `if_version`. Below feature level 5, the version is not checked.
+    /// Proposes one of a request's many actions at most once per `part`, like [`Self::propose_part`].
+    /// The action is refused if its order's version differs from `if_version`. Below feature level 5,
+    /// the version is not checked.
     pub(crate) async fn propose_part_if(
         &self,
         part: [u8; 32],
@@ -122,8 +124,8 @@ impl Call {
         self.decide(command).await
     }
 
-    /// Decides an action of staff on this node's rows, and discards the decision. Returns its refusal, or
-    /// else how it would intervene in draws.
+    /// Simulates a staff action on this node's state, without proposing it. Returns the ways in which it
+    /// would intervene in draws, or fails with its refusal.
     pub(crate) fn preview(&self, action: Action) -> Result<BTreeSet<&'static str>, Problem> {
         let command = Command::new(self.caller()?.actor(Role::Admin), action);
         let read = self.read_applied(|view| {
@@ -164,8 +166,8 @@ impl Call {
 
     async fn decide_with_text(&self, command: &Command) -> Result<Reply, Problem> {
         match self.decide_as_is(self.with_sealed_text(command).await?).await {
-            // Seal again and retry: another request created the buyer's data key
-            // first, or the level has just risen.
+            // Encrypt the text again and retry: another request created the buyer's data key first, or
+            // the feature level has just risen.
             Err(problem) if problem.code() == Code::NotReady => {
                 self.decide_as_is(self.with_sealed_text(command).await?).await
             }

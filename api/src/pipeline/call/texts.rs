@@ -1,4 +1,4 @@
-//! Seals the free text about a buyer in any command, and opens those of an order for a response.
+//! Encrypts the free text about a buyer in any command, and decrypts an order's texts for a response.
 
 use std::borrow::Cow;
 
@@ -17,7 +17,7 @@ use super::{Call, Customer};
 use crate::problem::Problem;
 
 impl Call {
-    /// Returns an order with its texts readable, or without them if its buyer is erased.
+    /// Returns the order with its free texts decrypted, or without them if its buyer has been erased.
     pub(crate) fn opened<'o>(&self, order: &'o Order) -> Result<Cow<'o, Order>, Problem> {
         if !order.may_have_texts() {
             return Ok(Cow::Borrowed(order));
@@ -25,8 +25,8 @@ impl Call {
         Ok(self.app.node.read(|rows| buyer_text::opened(rows, &self.app.keys, order))?)
     }
 
-    /// Returns the command with its text sealed under the buyer's key, which is made if it is missing.
-    /// Below feature level 7, the text stays as it is.
+    /// Returns the command with its free text encrypted under the buyer's data key, which is created if
+    /// it is missing. Below feature level 7, the text stays unencrypted.
     pub(super) async fn with_sealed_text(
         &self,
         command: &Command,
@@ -52,7 +52,8 @@ impl Call {
             Some(id) if !is_erased => {
                 buyer_text::seal(&self.data_key_or_create(Customer { id, name: None })?, plain)?
             }
-            // Without a buyer, the rules refuse the command. It still goes into the log.
+            // There is no buyer to encrypt for, so make the text unreadable. The rules refuse a command
+            // without a buyer, but it is still written to the log.
             _ => buyer_text::unreadable(
                 self.fingerprint_key()?,
                 buyer.unwrap_or(UserId::new(0)),
@@ -63,8 +64,8 @@ impl Call {
         Ok(sealed)
     }
 
-    /// Waits until this node has the key for the texts of the order in a reply. The command may have made
-    /// that key, or one just before it.
+    /// Waits until this node has the data key that decrypts the texts of the order in `reply`. That key
+    /// may have been created by this command, or by one just before it.
     pub(super) async fn await_key_of_texts(&self, reply: &Reply) -> Result<(), Problem> {
         let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Ok(()) };
         if !order.may_have_texts() {
@@ -78,8 +79,8 @@ impl Call {
     }
 }
 
-/// Refuses a transfer whose reference the order has in unsealed form, from a lower feature level. The rules
-/// cannot compare that with a sealed one.
+/// Refuses a bank transfer whose reference is already stored unencrypted on the order, as at a lower
+/// feature level. The domain rules cannot detect this duplicate once the new reference is encrypted.
 fn require_no_repeat(rows: &ReadView, command: &Command) -> Result<(), Refusal> {
     let is_transfer = matches!(command.action, Action::TransferAdd(_) | Action::TransferRecord(_));
     let is_retry = command.receipt.is_some_and(|key| find_receipt(rows, key.scope).is_some());

@@ -57,7 +57,8 @@ fn changed_address(
     old: DeliveryAddress,
     fields: &mut Fields,
 ) -> DeliveryAddress {
-    // An unchanged phone number is not validated again, so that it cannot block another change.
+    // Do not validate an unchanged phone number again, so that it cannot block a change to another
+    // field.
     let phone = body.phone.filter(|sent| sent.as_ref() != Some(&old.phone));
     DeliveryAddress {
         label: body.label.unwrap_or(old.label),

@@ -156,8 +156,8 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
     let index = email_index(&call, &email).await?;
     let work = async {
         let proof = hash_of(&verification_token);
-        // Check the proof before hashing or proposing. A retry has used up its proof, but has a
-        // receipt.
+        // Check the e-mail verification token before hashing the password or proposing. A retry has
+        // already used up its token, so it passes if its idempotency key has a stored outcome.
         let code = EmailCode::key_of((CodePurpose::SignUp, index));
         let Read { value: code, revision } =
             call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
@@ -241,7 +241,8 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     let work = async {
         let keys = call.ring()?;
         let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
-        // Without an account no mail is sent, but everything else must look the same.
+        // If the address has no account, no mail is sent, but the request must otherwise behave the
+        // same.
         let index = user
             .as_ref()
             .and_then(|user| Some(user.account.as_ref()?.email_index))
@@ -257,7 +258,8 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
             request(&call, CodePurpose::PasswordReset, (&email, index), mac, template).await;
         match asked {
             Ok(reply) => call.wrote(&EmptyBody {}, &reply),
-            // Any other response would reveal that the account exists.
+            // Report success even though too many codes were requested, because any other response would
+            // reveal that the account exists.
             Err(problem)
                 if matches!(problem.code(), Code::EmailCodeTooSoon | Code::EmailCodeTooMany) =>
             {

@@ -1,4 +1,4 @@
-//! Codes, and the sealed letters that carry them.
+//! One-time codes, and the encrypted mails that carry them.
 
 use firstcome_api_types::auth::CodeQueuedBody;
 use firstcome_domain::command::SignInCode;

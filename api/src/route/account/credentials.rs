@@ -32,7 +32,8 @@ pub(super) async fn limited(
     work.await.inspect_err(|problem| refund(call, (email, device), problem))
 }
 
-/// Refunds a request to an e-mail address's limit, if it failed because the node was too busy.
+/// Undoes the count of a request against an e-mail address's rate limit, if it failed because the node
+/// was too busy.
 pub(super) fn refund(call: &Call, (email, device): (EmailIndex, Device), problem: &Problem) {
     if call.address.is_some() && is_refunded(call.route.budget, problem.code()) {
         call.app.limits.refund_email(email, device);

@@ -1,4 +1,4 @@
-//! Reads and makes the tokens of known devices.
+//! Issues and verifies device tokens, which mark a device on which a user has signed in before.
 
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
@@ -9,7 +9,8 @@ use firstcome_secrets::token::device;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 
-/// Returns whether the request's token is that of a device on which this address has signed in.
+/// Returns whether the device is known: whether `token` was issued for an earlier sign-in with this
+/// e-mail address.
 pub(super) fn read(
     call: &Call,
     (address, email): (&EmailAddress, EmailIndex),
@@ -21,7 +22,7 @@ pub(super) fn read(
     Ok(device::read(&call.ring()?.own, (email, resets(call, address)?), token))
 }
 
-/// Returns the token for a device on which this address has just signed in.
+/// Issues the token that marks a device as known after a sign-in with this e-mail address.
 pub(super) fn token(
     call: &Call,
     (address, email): (&EmailAddress, EmailIndex),

@@ -133,7 +133,8 @@ async fn orders_of(call: &Call, customer: UserId) -> Result<Vec<Arc<Order>>, Pro
         }
         tokio::task::yield_now().await;
     }
-    // The archive comes last: an order that moves there meanwhile is read twice, not missed.
+    // Read the archive last, so that an order that is archived meanwhile is read twice instead of being
+    // missed.
     orders.extend(read_orders_of(&call.app.node, customer).await?);
     let place = |order: Arc<Order>| (Reverse((order.row.created.revision, order.id)), order);
     Ok(orders.into_iter().map(place).collect::<BTreeMap<_, _>>().into_values().collect())

@@ -20,7 +20,8 @@ use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 
-/// How long a login with a code can be retried under its idempotency key: as long as a refresh.
+/// How long a login with a second-factor code can be retried under its idempotency key. A session
+/// refresh can be retried for the same time.
 const REPEAT_MS: i64 = 5 * 60 * 1000;
 
 pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
@@ -40,7 +41,8 @@ async fn open(
     LoginRequest { password, code, .. }: LoginRequest,
 ) -> Result<ApiResponse, Problem> {
     let keys = call.ring()?;
-    // Check the header before the password. Otherwise its error would reveal a correct password.
+    // Validate the `Idempotency-Key` header before the password. Otherwise an error about the header
+    // would reveal that the password was correct.
     let key = code.as_ref().map(|_| idempotency::header(&call.headers, KeyRule::Accepted));
     let key = key.transpose()?.flatten();
     let user = call.read_current(|rows| account::find(rows, &keys.own, address)).await?.value;
@@ -64,9 +66,9 @@ async fn open(
     // attempts were throttled.
     let action = match (code, user.second_factor()) {
         (Some(typed), factor @ Some(_)) => {
-            // The code is used up even if the response is lost, so a retry needs the idempotency
-            // key. The key is set only here, so that no receipt keeps a wrong password from being
-            // counted.
+            // The code is used up even if the response is lost, so a retry needs the idempotency key.
+            // Set the key only here, because otherwise a replayed outcome could keep a wrong password
+            // from being counted.
             call.key = key;
             let code = checked(&opened.key, factor, &typed)?;
             Action::SessionOpenWithCode(SessionOpenWithCode { open, code })

@@ -20,7 +20,8 @@ routes! {
     with {
         tag: TAG,
         permission: AuthPublic,
-        // As cheap as a health check, and an operator's commands must not wait behind a rush of logins.
+        // No concurrency limit: these routes are as cheap as a health check, and an operator's commands
+        // must not wait behind a rush of logins.
         budget: Unbounded,
     }
 

@@ -72,7 +72,8 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&queued(&call), &reply)
 }
 
-/// Returns the fields that tell the rules about a known device, if the feature level has them.
+/// Builds the sign-in command's extra fields, which say whether the device is known. A device counts as
+/// unknown if the cluster's feature level does not support this.
 fn extra_for(call: &Call, device: Device) -> SignInExtra {
     let has_feature = call.app.node.level().has(Feature::DeviceCodes);
     SignInExtra { is_known_device: has_feature && device == Device::Known }

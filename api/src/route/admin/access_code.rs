@@ -42,7 +42,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let hashes = codes(keys, batch, count).filter_map(|code| hash(keys, &code)).collect();
     let add = AccessCodesAdd { sale, batch, hashes, uses };
     let reply = call.propose(Action::AccessCodesAdd(add)).await?;
-    // A retry gets the batch of the first request.
+    // Take the batch from the outcome, so that a retry returns the same codes as the first request.
     let Outcome::Done(Done::AccessCodes { batch, .. }) = reply.outcome else {
         return Err(unexpected(&reply));
     };

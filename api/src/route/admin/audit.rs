@@ -38,7 +38,8 @@ routes! {
     with {
         permission: PiiReveal,
         budget: Admin,
-        // With an idempotency key, a retry would be replayed without an entry in the audit log.
+        // Ignore idempotency keys: a replayed retry would reveal the data again without an entry in the
+        // audit log.
         key: KeyRule::Unused,
     }
 

@@ -36,7 +36,8 @@ async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     let by_ms = seconds.saturating_mul(1_000);
     let wanted = call.now().plus(by_ms);
     let reply = call.propose(Action::ClockAdvance(ClockAdvance { by_ms })).await?;
-    // For a replay, the clock has already moved.
+    // If this is a replayed retry, the first request has already moved the clock, so do not wait for a
+    // further advance.
     let wanted = if reply.replayed { call.now() } else { wanted };
     // Respond when everything that became due is done, so that the next request sees it.
     let is_pending = || {

@@ -61,8 +61,8 @@ struct EventPage {
 }
 
 fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventPage {
-    // A row holds the events of one log entry, at least one. Read two extra rows: one shows whether
-    // there is a next page, and the first row may already be fully read.
+    // Each row holds all the events of one log entry, and has at least one. Read two extra rows: one
+    // shows whether there is a next page, and the client may already have all events of the first row.
     let from = after.map_or(Revision::new(0), |after| after.revision);
     let Page { items: rows, next: unread_from } = view.events(from, limit + 2);
     let all = rows.iter().flat_map(|row| {
@@ -76,7 +76,8 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     let mut items: Vec<_> = unread.take(limit + 1).collect();
     let more = items.len() > limit;
     items.truncate(limit);
-    // Entries without events can make a page short although the list continues.
+    // A page can be short although the list continues, if log entries yield no events. The next page
+    // then starts at the first unread revision.
     let skipped = unread_from.map(|revision| {
         let revision = Revision::new(revision.get().saturating_sub(1));
         EventPosition::end_of(revision)
@@ -241,7 +242,8 @@ impl Follower {
                 tokio::time::sleep_until(heartbeat_at.min(Instant::now() + PAUSE)).await;
             }
         }
-        // The position moves on without events too. Otherwise it would expire in a quiet shop.
+        // Send the current position with each heartbeat. Otherwise, in a shop without events, the
+        // client's `Last-Event-ID` would expire.
         Some(stream::heartbeat() + &self.position())
     }
 

@@ -158,7 +158,8 @@ pub(super) async fn file<P: Send + 'static>(
     Ok(stream_file(call, (place, until), columns, page))
 }
 
-/// Does the same, given the export's place among the streams and its revision. It can no longer be refused.
+/// Streams a CSV export whose stream slot (`place`) and revision (`until`) the caller has already
+/// obtained, so that it can no longer be refused.
 fn stream_file<P: Send + 'static>(
     call: Call,
     (place, until): (impl Send + 'static, Revision),
@@ -253,14 +254,14 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
 #[derive(Clone, Copy)]
 struct FileKind {
     layout: OrderColumns,
-    /// Whether to write phone numbers unescaped, because the program that reads the file would
-    /// print the apostrophe.
+    /// Whether to write phone numbers without the leading apostrophe that escapes them for spreadsheets.
+    /// The courier's program that reads the file would print it.
     has_numbers: bool,
 }
 
-/// Streams a CSV export with the rows that `lines` builds for each order matching `search`. Skips
-/// test orders in production. A file with addresses is recorded in the audit log, and one for labels has
-/// only the orders that it could mark.
+/// Streams a CSV export with the rows that `lines` builds for each order matching `search`. Skips test
+/// orders in production. A file with addresses is recorded in the audit log, and a file for shipping
+/// labels has only the orders that could be marked as exported.
 async fn order_file(
     call: Call,
     mut search: OrderSearch,
@@ -270,7 +271,7 @@ async fn order_file(
 ) -> Result<ApiResponse, Problem> {
     let OrderColumns { with_addresses, is_for_labels } = layout;
     let audit = with_addresses.then(|| audit_entry(&call, search)).transpose()?;
-    // Everything that can refuse the request comes before any order is marked.
+    // Do every check that can refuse the request before any order is marked as exported.
     let place = call.app.streams.enter(call.caller, call.address)?;
     let until = call.read(|_| ()).await?.revision;
     let marks = match audit {
@@ -289,7 +290,8 @@ async fn order_file(
     };
     let until = marks.as_ref().map_or(until, |marks| marks.until);
     if marks.is_some() {
-        // The marks now select the orders. All of them were just marked as packed, so drop that filter.
+        // From here on, `marks` selects the orders. The export has just marked them all as being packed,
+        // so drop the `is_packed` filter.
         search.filter.is_packed = None;
     }
     let is_production = call.app.options.production;

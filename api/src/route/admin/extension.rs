@@ -17,7 +17,8 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::order::answer;
 use crate::route::table::routes;
 
-/// The orders that keep a later deadline are counted up to this number.
+/// The limit for counting the orders of a sale that an extension leaves unchanged because their deadline
+/// is already later.
 const COUNTED_MAX: usize = 1_000;
 
 routes! {

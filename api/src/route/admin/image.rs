@@ -65,7 +65,8 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
-    // The idempotency key applies only to the last command, and the fingerprint covers the file.
+    // Set the idempotency key aside for the final command, so that the chunks do not use it. The
+    // request's fingerprint covers the uploaded file.
     let key = call.key.take();
     call.fingerprint.get_or_init(|| {
         let full = full.map_or_default(|id| id.to_string());

@@ -56,7 +56,7 @@ routes! {
     with {
         tag: "staff: files",
         budget: Import,
-        // Even without a key, a line that was imported before changes nothing.
+        // The idempotency key is optional, because importing a line again changes nothing anyway.
         key: KeyRule::Stored,
         status: 200,
         body_bytes_max: sheet::FILE_BYTES_MAX,
@@ -80,7 +80,8 @@ routes! {
     /// statements that overlap.
     import_statement {
         permission: OrdersAct,
-        // The response quotes lines that have no order, and those must not be stored.
+        // Do not store the response for retries: it quotes statement lines that belong to no order, and
+        // those must not be stored.
         key: KeyRule::Unused,
         query: &[DRY_RUN, COLUMN, SHEET, DATE_ORDER, CURRENCY, ASSIGN],
     } => statement::import;

@@ -1,7 +1,8 @@
-//! Asks the other shop about an interrupted payment before its order is reinstated.
+//! Asks the external shop about an interrupted payment before its order is reinstated.
 //!
-//! Staff who have found the money mark the order as paid there, and reinstate it here. If that came before
-//! our next poll, the new order would be unpaid, and its buyer would be asked to pay a second time.
+//! Staff who have found the money mark the order as paid in that shop, and reinstate it here. If they
+//! did so before our next poll of that shop, the new order would be unpaid, and its buyer would be asked
+//! to pay a second time.
 
 use firstcome_domain::command::PaymentLook;
 use firstcome_domain::id::OrderId;
@@ -14,8 +15,9 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::route::shop::payment::when;
 
-/// Has the order's links read again if its payment was interrupted, and waits briefly for the result.
-/// That changes the order's version, so a matching `If-Match` is dropped unless the other shop had news.
+/// Requests the status of the order's payment links from the external shop if its payment was
+/// interrupted, and waits briefly for the result. The lookup changes the order's version, so if the
+/// payment is still interrupted afterwards, an `If-Match` header that matched before is removed.
 pub(super) async fn read_again(call: &mut Call, id: OrderId) -> Result<(), Problem> {
     let is_interrupted = |it: &Order| {
         it.payment.extra.review == Some(Review::PaymentInterrupted)

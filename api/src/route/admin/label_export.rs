@@ -1,4 +1,4 @@
-//! Marks the orders of a file for labels, before the file is sent.
+//! Marks the orders in a shipping label export as exported, before the file is sent.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +11,14 @@ use super::order_filter::OrderSearch;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::Problem;
 
-/// Which parcels an export has marked.
+/// Identifies the orders that a shipping label export has marked as exported.
 pub(super) struct Marks {
     /// The revision of the export's log entry. Orders placed after it are not in the file.
     pub(super) until: Revision,
-    /// The time of that entry. The file has no order that was paid later.
+    /// The time of the export's log entry. Orders that were paid later are not in the file.
     paid_by: Millis,
-    /// From feature level 7 on, the orders themselves. Before, the rules remember the export's filters.
+    /// The ids of the marked orders, from feature level 7 on. At lower levels it is `None`, and the
+    /// domain rules store the export's filters instead.
     orders: Option<BTreeSet<OrderId>>,
 }
 
@@ -50,8 +51,8 @@ pub(super) async fn mark(
     Ok(Marks { until, paid_by: reply.decided.now, orders })
 }
 
-/// Marks the matching orders up to the ticket `until`, a page at a time, and returns those that the rules
-/// have accepted.
+/// Marks the matching orders that were placed up to revision `until` as exported, a page at a time.
+/// Returns those that the domain rules accepted.
 async fn mark_each(
     call: &Call,
     search: OrderSearch,

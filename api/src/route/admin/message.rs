@@ -59,7 +59,7 @@ routes! {
     get_product_audience { time_max: Duration::from_mins(1) } => |call| audience(call, OF_PRODUCT);
 }
 
-/// Reads the sale or the product of a path.
+/// A function that parses the sale or product id in a request's path.
 type Target = fn(&Call) -> Result<PoolId, Problem>;
 
 const OF_SALE: Target = |call| call.id().map(PoolId::Sale);

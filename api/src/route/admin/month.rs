@@ -29,7 +29,8 @@ use crate::request::sheet::{optional, text};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// More quarters of an hour than any month has.
+/// The maximum number of `TaxSums` rows to read for a month. Each covers a quarter of an hour, so this
+/// is more than any month has.
 const QUARTERS_MAX: usize = 32 * 96;
 
 const QUERY: &[Parameter] = &[parameter(

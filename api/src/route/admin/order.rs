@@ -207,7 +207,8 @@ async fn exchange(call: Call) -> Result<ApiResponse, Problem> {
     exchanged.map_err(|problem| advise_on_units(problem, from_other_sale))
 }
 
-/// Says why no other sale has given units, if that was asked for and the refusal is `sold_out`.
+/// Adds the reasons why no other sale could supply the units to a `sold_out` error, if the request asked
+/// for `from_other_sale`. Returns any other problem unchanged.
 pub(super) fn advise_on_units(problem: Problem, from_other_sale: bool) -> Problem {
     if !from_other_sale || problem.code() != Code::SoldOut {
         return problem;

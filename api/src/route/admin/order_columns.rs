@@ -80,7 +80,8 @@ const CUSTOMER: [ExportColumn; 2] = [
     ("customer_name", "The buyer's name, even if the order needs no shipping."),
     ("customer_email", "The buyer's e-mail address."),
 ];
-/// These come last, so that the positions of the others stay as earlier releases had them.
+/// Columns that were added later. They come last, so that the other columns keep their positions from
+/// earlier releases.
 const LATER: [ExportColumn; 2] = [
     ("tax_country", "The country whose tax applies."),
     ("reservation", "Whether the order is only a reservation."),

@@ -1,4 +1,4 @@
-//! Staff: how many orders wait for them.
+//! Staff: counts of the orders that are waiting for payment, packing, shipping or a decision.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// The orders of one status that are looked at, so that the cost does not grow with the shop.
+/// The maximum number of orders that are read per status, so that the cost of counting does not grow
+/// with the shop.
 const READ_MAX: usize = 2_000;
 
 routes! {

@@ -20,7 +20,7 @@ use crate::request::fields::refused;
 use crate::request::query::wrong;
 use crate::route::shop::order::{STATUS, status_of};
 
-/// More than the number of orders that one log entry can create.
+/// An upper bound on the number of orders that share a ticket, because one log entry created them.
 const PER_TICKET_MAX: usize = 256;
 
 const CONCERNS: [(&str, &[Concern]); 7] = [
@@ -178,8 +178,8 @@ impl OrderSearch {
         let Some(order) = number.find(view).and_then(|id| view.get::<Order>(id)) else {
             return Page { items: Vec::new(), next: None };
         };
-        // Apply the other filters by listing from this order's ticket on,
-        // then keep only the matching number.
+        // To apply the other filters too, list the orders from this one's revision on, and then keep
+        // only the one with this number.
         let before = Revision::new(order.ticket.revision.get().saturating_sub(1));
         let ticket_after = self.filter.ticket_after.max(Some(before));
         let filter = OrderFilter { ticket_after, ..self.filter };

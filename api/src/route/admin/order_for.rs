@@ -33,7 +33,8 @@ pub(super) async fn propose(call: &Call) -> Result<Reply, Problem> {
 
 /// Proposes a lost order, together with a new account if its buyer's e-mail address has none.
 async fn propose_lost(call: &Call, body: &NewOrderFor) -> Result<Reply, Problem> {
-    // The rules check this too, but only after the lookups below have shown who has an account.
+    // The domain rules check this permission too, but by then the account lookups in this function would
+    // have revealed who has an account.
     if !call.caller()?.may(Permission::ClusterAdmin) {
         return Err(Problem::new(Code::PermissionDenied).detail("only admins enter lost orders"));
     }

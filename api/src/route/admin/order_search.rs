@@ -34,7 +34,8 @@ const FOUND_MAX: usize = 30;
 const PAGE_ROWS: usize = 100;
 
 routes! {
-    // With an idempotency key, a retry would be replayed without an entry in the audit log.
+    // Ignore idempotency keys: a replayed retry would search personal data again without an entry in the
+    // audit log.
     with { tag: "staff: orders", permission: OrdersRead, budget: Admin, key: KeyRule::Unused, status: 200 }
 
     /// Finds the orders whose numbers or ids a text contains. If there are none, compares the text with the tracking

@@ -114,7 +114,8 @@ fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> 
         id: fields.image(&format!("/images/{at}/id"), &image.id).unwrap_or(none),
         alt: fields.tidy_if_any(&format!("/images/{at}/alt"), image.alt, false),
     });
-    // Images beyond the limit become placeholders, so that the check still sees their number.
+    // Pad with placeholders for the images beyond the limit, so that validation still sees how many were
+    // sent.
     read.chain(iter::repeat(ProductImage { id: none, alt: None })).take(count).collect()
 }
 

@@ -70,8 +70,8 @@ fn revenue(
             [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
         DayBody { date: date.to_string(), orders, paid, refunded, net }
     });
-    // Revenue and stored return windows both start at level 3, so an order without a return window
-    // is not counted.
+    // If the oldest order has no return window, it predates feature level 3, where revenue tracking also
+    // began. The response then says from when revenue is counted.
     let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
     let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
         rfc3339::format(view.rows::<Revenue>(Millis::new(0), 1).pop().map_or(now, |row| row.from))

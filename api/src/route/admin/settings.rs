@@ -53,8 +53,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         "must be exact or plus_tax",
     );
     fields.finish()?;
-    // Omitted fields keep the values read here. If those have changed since the editor read them,
-    // the version check refuses the command.
+    // Catch up first, because fields that the request omits keep their stored values. If the settings
+    // have changed since the client read them, the version check refuses the command.
     call.app.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;

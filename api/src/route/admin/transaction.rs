@@ -54,7 +54,8 @@ routes! {
     } => export;
 }
 
-/// Where a page begins.
+/// The position at which a page of transactions begins: among those rebuilt from orders, or among the
+/// stored ones.
 #[derive(Clone, Copy)]
 pub(super) enum Place {
     Rebuilt(Option<OrderCursor>),

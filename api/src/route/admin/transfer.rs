@@ -99,8 +99,8 @@ async fn awaited(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &data, next.as_ref(), read.revision)
 }
 
-/// Replaces the advice of two refusals, which is meant for unpaid orders, when an order that has ended
-/// was to be reinstated with a transfer.
+/// Replaces the detail of an `address_required` or `amount_differs` error, when a transfer was meant to
+/// reinstate an ended order. The default advice only fits unpaid orders.
 fn advise_on_reinstating(problem: Problem) -> Problem {
     let cause = match problem.code() {
         Code::AddressRequired => {

@@ -225,7 +225,8 @@ async fn replay(call: Call) -> Result<ApiResponse, Problem> {
     let body: Replay = call.json()?;
     let after = event_position(&body.after);
     let after = after.ok_or_else(|| Problem::field("/after", "invalid", POSITION_FORMAT))?;
-    // The rule refuses a revision that the shop has not reached.
+    // Only an applied revision needs this check: the domain rule itself refuses one that the shop has
+    // not reached.
     if after.revision <= call.app.node.applied().revision {
         call.require_in_history(after.revision).await?;
     }

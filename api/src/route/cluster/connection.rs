@@ -23,7 +23,8 @@ const NAME: &[Parameter] = &[parameter(
     Form::Words(&["stripe", "toss", "smtp", "external", "backup"]),
     "Which connection.",
 )];
-/// A test may wait for the service, and a change also for the mail through the old relay.
+/// The time limit for these routes. A test may wait for the external service, and a change may also wait
+/// for a mail to be sent through the old relay.
 const TIME_MAX: Duration = Duration::from_secs(90);
 
 routes! {

@@ -109,7 +109,8 @@ async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.id()?;
     if call.app.node.cluster(true).await?.is_rejoining(id) {
-        // The repair has already removed this member id. The audit entry stops the node from rejoining.
+        // The node is rejoining after a repair, which has already removed this member id. Recording the
+        // removal in the audit log stops the node from rejoining.
         record(&call, ClusterRequest::RemoveMember(id)).await?;
     } else {
         apply(&call, MembershipChange::Remove(id)).await?;

@@ -62,7 +62,8 @@ const CHANGE: Spec = Spec {
     tag: "cluster",
     permission: Permission::ClusterAdmin,
     budget: Budget::Unbounded,
-    // Membership and leadership changes are not commands and have no receipt, so store the response.
+    // Membership and leadership changes are not commands, so they have no stored outcome. Store the
+    // whole response for retries instead.
     key: KeyRule::Stored,
     body_optional: true,
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
@@ -160,7 +161,8 @@ async fn backup(call: Call) -> Result<ApiResponse, Problem> {
     if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
         tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");
     } else {
-        // A follower may not have applied what was acknowledged before the request.
+        // Catch up first, so that a follower's backup includes every write that was acknowledged before
+        // the request.
         drop(call.app.node.linearize().await);
     }
     let file = call.app.node.backup().await?;

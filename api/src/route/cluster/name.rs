@@ -194,7 +194,8 @@ async fn promote(call: Call) -> Result<ApiResponse, Problem> {
             "{name} does not lead to this shop, so the address stays: {problem}"
         )));
     }
-    // A profile without a URL leaves links to `mail.reset_url`, which may name another front end.
+    // Default the profile's URL to the new name only if `mail.reset_url` is empty or points to this
+    // shop. Without a profile URL, links in mails use that setting, which may name a separate front end.
     let reset_url = options.mail.reset_url.to_string();
     let is_ours =
         |it: &ListedName| reset_url.starts_with(&format!("{}/", options.site.url_of(&it.name)));

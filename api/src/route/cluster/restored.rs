@@ -1,4 +1,5 @@
-//! Reopens a shop that was restored or recovered, and releases refunds that wait for the bucket.
+//! Reopens a shop that was restored or recovered, and releases refunds that are held back until the
+//! backup bucket responds.
 
 use std::time::Duration;
 
@@ -25,11 +26,11 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// A reopening uploads a backup, and may refund many payments.
+/// The time limit for reopening a restored shop, which uploads a backup and may refund many payments.
 const TIME_MAX: Duration = Duration::from_mins(30);
 /// How long a request waits for the leader to reconcile the payments.
 const RECONCILE_TIME: Duration = Duration::from_secs(15);
-/// Enough for the references of tens of thousands of payments.
+/// The maximum size of a reopening request: enough for the references of tens of thousands of payments.
 const BODY_BYTES_MAX: usize = 4 << 20;
 
 routes! {

@@ -51,7 +51,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let id = UserId::new(Uuid::now_v7().as_u128());
     let actor = Actor::User { id, role: Role::Admin };
     let keys = &call.app.keys;
-    // Do this first: creating the admin uses up the link, so a later failure could not be retried.
+    // Store the shop's URL first: creating the admin uses up the setup link, so a failure after that
+    // could not be retried.
     adopt_url(&call, actor).await?;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;

@@ -51,7 +51,8 @@ async fn noop(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&body, stamp.revision)?.located(format!("/v1/orders/{}", command.id)))
 }
 
-/// As long as one line, the total and the payment of an order.
+/// Pads the benchmark response by the length of one order line, the total and the payment of a real
+/// order.
 const PADDING: &str = "................................................................\
     ................................................................\
     ................................................................\

@@ -55,8 +55,8 @@ async fn alarm_free(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
-    // Hide metrics from the public, as the proxy configurations do. Other members still need them
-    // for their consoles.
+    // Hide metrics from the public, as the supplied proxy configurations do. Other cluster members may
+    // still fetch them, for their staff consoles.
     if let Some(client) = call.address
         && call.app.options.serves_browsers
     {

@@ -267,7 +267,8 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
             let list = view.get::<NextDropList>(whole_product(&product));
             shown.next_drop_requests = Some(list.map_or(0, |it| it.requests));
         }
-        // Serialise products with many variants, because the cache can measure only JSON responses.
+        // Cache a product with many variants as JSON instead of a Rust value, because the cache can only
+        // limit the size of JSON responses.
         let variants: usize = shown.sales.iter().flatten().map(|sale| sale.variants.len()).sum();
         let response = if variants > VARIANTS_MAX {
             ApiResponse::json(call.route, &shown)?
@@ -311,7 +312,8 @@ async fn sales(call: Call) -> Result<ApiResponse, Problem> {
         call.page_of(ListName::new("sales"), &["state"])?;
     let staff = is_staff(&call);
     call.read_shared(|view, time| {
-        // A sale closes by time before its row says so, so a search for closed sales scans all sales.
+        // A sale counts as closed from its closing time, even before its row is updated, so a search for
+        // closed sales must scan all sales.
         let closed = state.filter(|state| *state != Phase::Closed).map(|_| false);
         let page = view.sales(closed, direction, after, limit, |sale| {
             let current = show_sale(view, sale, time, staff, phase);

@@ -76,8 +76,8 @@ impl Delivery {
     }
 }
 
-/// Fails if the shop requires a phone number, and this saved address is from before that. A retry of a
-/// request that was already decided passes.
+/// Fails if the shop requires a phone number and this saved address has none. A retry of a request that
+/// was already decided passes.
 fn require_saved_phone(call: &Call, customer: UserId, id: AddressId) -> Result<(), Problem> {
     if !call.requires_phone() {
         return Ok(());

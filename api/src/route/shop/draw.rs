@@ -1,4 +1,5 @@
-//! Public reads of a fair opening: a draw, its leaves, and the progress of a sale's waitlists.
+//! Public routes for a sale that opens with a random draw: the draw, its Merkle leaves (entry hashes),
+//! and the progress of the sale's waitlists.
 
 use std::io;
 use std::ops::Range;
@@ -31,7 +32,8 @@ use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Leaves of a page, and of a chunk of the file: about as many bytes as a chunk of a picture.
+/// The maximum number of Merkle leaves in a page, or in a chunk of the downloaded file. That is about as
+/// many bytes as a chunk of a picture.
 const LEAVES_MAX: u32 = 1_000;
 /// A leaf in hex, and a line feed.
 const LINE_BYTES: u32 = 65;
@@ -216,7 +218,8 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         let show = |id: SaleId| {
             let own = view.get::<Sale>(id)?;
             let draw = view.get::<Draw>(id);
-            // `visible_sale` has already checked who may see a draft.
+            // Read the sale as staff would, because `visible_sale` has already checked that the caller
+            // may see it.
             SaleContext::read(view, &own, time.for_sale(&own), true, |context| WaitlistBody {
                 sale_id: id.to_string(),
                 draw: draw.as_ref().map(|draw| draw.state().as_str().into()),

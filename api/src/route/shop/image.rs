@@ -24,7 +24,7 @@ use crate::route::table::routes;
 routes! {
     with {
         tag: "catalogue",
-        // A token would make the response private.
+        // Ignore any token, because an authenticated response would be private and could not be cached.
         permission: Open,
         budget: Image,
     }
@@ -41,9 +41,9 @@ routes! {
     } => get;
 }
 
-/// The file that a request gets.
+/// The stored picture file that is chosen for a request: the original or a resized copy.
 struct Found {
-    /// The key of its chunks.
+    /// The id under which the file's chunks are stored.
     id: ImageId,
     format: ImageFormat,
     bytes: u32,
@@ -58,7 +58,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let now = call.app.node.log_time();
     let mut read = call.read(|rows| find(rows, id, size, now)).await?;
     if read.value.is_none() {
-        // It may have just been uploaded through another node.
+        // Catch up and look again, because the picture may have just been uploaded through another node.
         read = call.read_current(|rows| find(rows, id, size, now)).await?;
     }
     let Found { id, format, bytes, cache_control } =

@@ -235,7 +235,8 @@ async fn request_return(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn cancel(call: Call) -> Result<ApiResponse, Problem> {
-    // The rules of feature level 6 would refund an order that is being packed.
+    // At feature level 6, the domain rules would cancel and refund an order that is being packed, so
+    // check for that here.
     let level = call.app.node.level();
     if level.has(Feature::Packing) && !level.has(Feature::ExactPacking) {
         let id = call.id()?;
@@ -327,7 +328,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let owner = call.caller()?.id;
     let read = read_order(&call, id, Some(owner)).await?;
     let order = read.value;
-    // Staff may date a payment back, to before the order.
+    // Staff may backdate a payment to before its order was placed, so use the later of the two times.
     let paid_at = order.paid_at().map(|at| at.max(order.ticket.now));
     let seller = call.read_applied(|rows| FormerSeller::at(rows, paid_at?))?.value;
     let seller = seller.map(|seller| Box::new(SellerBody::of(&seller)));

@@ -53,7 +53,7 @@ async fn set_any(
     let id = call.order_id().await?;
     let order = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order,
-        // `read_order` tells an archived order from a missing one.
+        // The order is not in the live rows. `read_order` gives the right error: `archived`, or 404.
         None => read_order(&call, id, None).await?.value,
     };
     set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None }), action).await

@@ -33,7 +33,8 @@ use crate::route::table::routes;
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);
-/// How much longer a request waits if its call to the provider has not begun, in a shop with a bucket.
+/// How much longer a request waits if its call to the payment provider has not begun, because the log
+/// must first be uploaded to the backup bucket.
 const BUCKET_PATIENCE: Duration = Duration::from_secs(6);
 /// The first interval between polls of the payment; it doubles each time.
 const FIRST_LOOK: Duration = Duration::from_millis(5);
@@ -98,7 +99,8 @@ pub(crate) fn provider_of(word: &str) -> Option<Provider> {
 
 async fn select(call: Call) -> Result<ApiResponse, Problem> {
     let id: OrderId = call.id()?;
-    // Catch up only if this node lacks the order. With a stale total, at worst the provider refuses.
+    // Catch up only if this node does not have the order. If its total is stale, the worst result is
+    // that the payment provider refuses it.
     let mut order = call.read_applied(|view| view.get::<Order>(id))?.value;
     if order.is_none() {
         order = call.read_current(|view| view.get::<Order>(id)).await?.value;
@@ -125,11 +127,13 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
         }
         _ => true,
     };
-    // A repeated request must not show a link that was closed since.
+    // For an external shop, always read the current order: a replayed outcome could show a payment link
+    // that has since been closed.
     let answer = if is_ready(chosen) && !chosen.is_external() {
         call.wrote(&shown(&call, chosen)?, &reply)?
     } else {
-        // This node may not have applied the choice yet.
+        // Wait for the order's new version too, because this node may not have applied the choice of
+        // provider yet.
         let version = chosen.row.version;
         let is_done = |order: &Order| order.row.version >= version && is_ready(order);
         let (order, revision) = when(&call, id, is_done).await?;
@@ -317,8 +321,8 @@ async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Pr
     Ok(())
 }
 
-/// Fails while the shop is closed, because it calls no provider then. A repeated request passes, so that
-/// it gets its first outcome.
+/// Fails with `shop_closed` while the shop is on hold after a restore, because it calls no payment
+/// provider then. An idempotent retry passes, so that it gets its stored outcome.
 fn require_open_shop(call: &Call) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if call.app.node.is_in(Mode::OnHold) && !call.is_repeat(caller.to_string().as_bytes())? {
@@ -341,7 +345,8 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let attempt = order_of(&reply)?.payment.attempt;
     let has_result = |order: &Order| {
         let payment = &order.payment;
-        // This node may not have applied the beginning of the attempt yet.
+        // Compare attempt numbers, because this node may not have applied the command that began this
+        // attempt yet.
         payment.attempt > attempt
             || (payment.attempt == attempt && payment.status != PaymentStatus::Confirming)
     };
@@ -409,7 +414,8 @@ pub(crate) async fn when(
     }
 }
 
-/// Returns whether the shop has a bucket, and the order has a call to its provider that has not begun.
+/// Returns whether the order's call to its payment provider may be waiting for the log upload: the shop
+/// has a backup bucket, and the call has not begun.
 fn may_await_bucket(view: &ReadView, order: OrderId) -> bool {
     let Some(effect) = view.get::<Effect>(EffectId::new(order.get())) else { return false };
     let is_unbegun = matches!(effect.work, Work::Payment(call) if call.begun_at.is_none());

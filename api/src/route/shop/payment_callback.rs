@@ -62,8 +62,8 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
         })?
     };
     if let Some(event) = event {
-        // Read current rows: stale ones could make the callback look old, and the provider does not
-        // resend it.
+        // Use a linearizable read: stale rows could make the callback look outdated, and the provider
+        // does not resend it.
         let action = call.read_current(|rows| action_for(rows, provider, event)).await?.value;
         if let Some(action) = action {
             call.propose_as(Actor::Node, &[], action).await?;
@@ -105,8 +105,8 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
             None
         };
     }
-    // Trust an authorisation only before the first attempt: later it may be
-    // stale and would use up an attempt.
+    // Trust a callback's claim that the payment is authorised only before the first payment attempt. A
+    // later claim may be stale, and would use up an attempt.
     let report = if event.claim == Claim::Authorized && payment.attempt == 0 {
         ProviderReport::Authorized { reference: event.name }
     } else if is_about_to_ask(rows, &order, provider) {
@@ -141,7 +141,8 @@ fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
         Work::Payment(wanted) if matches!(wanted.call, ProviderCall::Check { .. }) => {
             wanted.begun_at.is_none()
         }
-        // A callback makes a lookup due at once.
+        // A queued lookup counts only if it is already due. Otherwise the callback is still needed, to
+        // make it due at once.
         Work::Payment(wanted) if wanted.call == ProviderCall::Lookup => {
             effect.next_at <= rows.applied().now
         }

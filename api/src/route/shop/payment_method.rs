@@ -17,7 +17,7 @@ use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// More than any order can cost.
+/// The largest `amount` that the query accepts, which is more than any order can cost.
 const AMOUNT_MAX: u64 = 2_000_000_000_000_000;
 
 routes! {

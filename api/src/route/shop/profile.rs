@@ -35,7 +35,7 @@ routes! {
         tag: "staff: settings",
         permission: SettingsWrite,
         budget: Admin,
-        // Fits three legal pages in a script that takes three bytes per character.
+        // Large enough for three legal pages in a writing system that takes three bytes per character.
         body_bytes_max: 512 * 1024,
     } => update;
 }
@@ -68,8 +68,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
     if has_new_zone {
-        // Store the new zone's offsets now, for the next delivery. If this
-        // fails, the leader stores them later.
+        // Store the new time zone's UTC offsets now, so that the next delivered order can use them. If
+        // this fails, the leader stores them later.
         call.await_applied(&reply).await?;
         if let Err(error) = zone_offsets::store(&call.app.node).await {
             tracing::debug!(%error, "the leader will store the offsets of the time zone");

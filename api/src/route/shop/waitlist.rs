@@ -107,7 +107,8 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         fields.finish()?;
         let target = target.ok_or_else(no_target)?;
         let pass = call.pass(access_code.as_deref())?;
-        // Do not rely on this node's copy of the sale: a draw may have just been added.
+        // Assume that any sale may have a draw: this node's copy of the sale could miss one that was
+        // just added.
         let may_have_draw = matches!(target, PoolId::Sale(_))
             && call.app.node.read(View::level)?.has(Feature::Admission);
         let salt = may_have_draw.then(rand::random::<[u8; 32]>);

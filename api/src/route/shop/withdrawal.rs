@@ -63,7 +63,7 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
     fields.finish()?;
     let customer = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order.customer,
-        // `read_order` tells an archived order from a missing one.
+        // The order is not in the live rows. `read_order` gives the right error: `archived`, or 404.
         None => read_order(&call, id, None).await?.value.customer,
     };
     let make = || {

@@ -156,7 +156,8 @@ pub(crate) async fn serve(
 enum Event {
     /// Another connection needs its slot.
     Evicted,
-    /// The node is stopping; `false` if its server has already ended.
+    /// The node is stopping. Holds `true` if the server asked for a graceful shutdown, and `false` if it
+    /// has already ended.
     Stopping(bool),
     /// It is time to check the connection's timeouts.
     Look,
@@ -176,11 +177,12 @@ struct Phase {
     in_flight: AtomicBool,
     /// Requests so far.
     requests: AtomicU64,
-    /// The last response is generated while it is sent, so its end is not known here.
+    /// Whether the latest response is streamed, so that this layer cannot tell when it ends.
     is_open_ended: AtomicBool,
     /// The response is an event stream, which continues until one side closes.
     is_stream: AtomicBool,
-    /// It has carried a [`Protected`] request, so it never counts as stalled.
+    /// Whether the connection has carried a [`Protected`] request, in which case it never counts as
+    /// stalled.
     is_protected: AtomicBool,
     /// The client may still be sending a body that no handler reads.
     leaves_body: AtomicBool,
@@ -369,7 +371,8 @@ fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
 struct MonitoredStream<S> {
     stream: S,
     phase: Arc<Phase>,
-    /// The response that replaces hyper's own, and how many of its bytes are sent.
+    /// The error response that replaces hyper's bodyless one for a malformed request, and how many of
+    /// its bytes have been sent.
     refusal: Option<(Vec<u8>, usize)>,
     /// Bytes that came after this side was closed.
     thrown_away: usize,
@@ -467,8 +470,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
         let flushed = Pin::new(&mut self.stream).poll_flush(cx);
         self.phase.wrote(&flushed);
         ready!(flushed)?;
-        // hyper does not read during a response. Without this check, a watcher that has
-        // disconnected would keep its slot until the second heartbeat fails.
+        // hyper does not read while it sends a response, so check here whether the client of an event
+        // stream has disconnected. Otherwise it would keep its slot until the second heartbeat fails.
         let phase = &self.phase;
         if phase.is_stream.load(Ordering::Relaxed)
             && phase.closed_since.load(Ordering::Relaxed) == 0

@@ -38,7 +38,7 @@ fn read(registry: &mut Registry) -> procfs::ProcResult<()> {
             ConstGauge::new(most),
         );
     }
-    // Last, because a sandbox may hide `/proc/stat`.
+    // Register the start time last, because it needs `/proc/stat`, which a sandbox may hide.
     let booted = Duration::from_secs(procfs::boot_time_secs()?).as_secs_f64();
     let started = ConstGauge::new(booted + seconds(stat.starttime));
     registry.register(

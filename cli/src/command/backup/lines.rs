@@ -1,26 +1,28 @@
-//! Finds one unbroken line in a log that two clones have written.
+//! Finds one unbroken history in an archived log that two running copies of a node have both written.
 //!
-//! Below feature level 7, nothing in a file says which clone wrote it. Only the state hash shows whether
-//! a file continues the ones before it, so each wrong guess costs a replay from the backup.
+//! Below feature level 7, nothing in a log file says which copy wrote it. Only the state hash shows
+//! whether a file continues the ones before it, so each wrong guess costs a replay from the backup.
 
 use std::path::Path;
 
 use firstcome_raft::{Restore, RestoreError};
 use firstcome_storage::log_archive::Archive;
 
-/// Begins a restore from the backup and this archive. The outer error is about the backup's file.
+/// Attempts a restore from the backup and the given log archive. The outer error is a problem with the
+/// backup file, and the inner one comes from the restore itself.
 type Trial<'a> = &'a dyn Fn(&Archive) -> anyhow::Result<Result<Restore, RestoreError>>;
 
-/// A part of an archive in which each file continues the one before it.
+/// One unbroken history in a log archive: a sequence of files in which each continues the one before it.
 pub(super) struct Line {
-    /// The line's files. Some may contain revisions after `end`.
+    /// The log files of this history. Some may contain revisions after `end`.
     pub(super) archive: Archive,
-    /// The last revision of the line, or of the target if that comes first.
+    /// The last revision of this history, or the restore's target if that comes first.
     pub(super) end: u64,
 }
 
-/// Returns the longest line after the revision of a backup, or `None` if the log has no fork there.
-/// `dir` must hold a failed restore, and is where `trial` restores. It is gone if a line is returned.
+/// Returns the longest unbroken history in `archive` after a backup's `revision`, or `None` if the log
+/// does not fork there. `dir` must hold a failed restore, and `trial` restores into it. It has been
+/// removed if a history is returned.
 pub(super) fn longest(
     archive: &Archive,
     revision: u64,
@@ -34,7 +36,8 @@ pub(super) fn longest(
     Ok(lines.into_iter().max_by_key(|line| line.end))
 }
 
-/// Replays a branch, and leaves out each file that does not fit. Returns `None` after other errors.
+/// Replays one branch of a forked log, dropping each file whose state hash does not match, and returns
+/// the history that remains. Returns `None` after a storage error, or if the backup is too new.
 fn follow(mut archive: Archive, dir: &Path, trial: Trial<'_>) -> anyhow::Result<Option<Line>> {
     loop {
         drop(std::fs::remove_dir_all(dir));
@@ -42,7 +45,8 @@ fn follow(mut archive: Archive, dir: &Path, trial: Trial<'_>) -> anyhow::Result<
         drop(std::fs::remove_dir_all(dir));
         match reached {
             Err(RestoreError::HashDiffers(_, first)) => archive.leave_out(first),
-            // This line ends at a gap. The files after the gap belong to the other line of history.
+            // A gap ends this history. The files after the gap belong to the other branch of the forked
+            // log.
             Ok(end) | Err(RestoreError::Gap(end, _) | RestoreError::ArchiveEnds(end)) => {
                 return Ok(Some(Line { archive, end }));
             }

@@ -1,4 +1,4 @@
-//! `firstcome backup ...`: saves everything to a file, checks the file, and goes on with it.
+//! `firstcome backup ...`: saves, inspects, verifies and restores backups.
 
 pub(super) mod key_file;
 mod lines;
@@ -53,7 +53,7 @@ enum Verb {
     },
     /// Check every row of a backup and its key, as if it were restored; without a key, its checksums.
     Verify(SourceArgs),
-    /// Make the data directory of a node that goes on with a backup, alone; add the others to it.
+    /// Create a data directory from a backup, for a one-node cluster; add the other nodes afterwards.
     Restore(RestoreArgs),
 }
 
@@ -62,7 +62,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         Verb::Save { file, remote } => {
             let client = remote.client(Role::Admin)?;
             save(&client, op::get_backup(), &[], &file).await?;
-            // A stream cannot be read back, and standard output must hold nothing but the backup.
+            // Print the backup's header only for a regular file: a stream cannot be read back, and
+            // standard output must hold nothing but the backup.
             if file.is_file() && !is_stdout(&file) {
                 verify::show(&head_of(&file)?, None, json);
             }

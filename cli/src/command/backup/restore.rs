@@ -1,4 +1,5 @@
-//! `backup restore`: makes a data directory, and says what it lacks and what it took away again.
+//! `backup restore`: creates a data directory from a backup, and reports which later changes are missing
+//! and which erasures and revocations were reapplied.
 
 use std::path::Path;
 
@@ -47,14 +48,16 @@ pub(super) struct RestoreArgs {
     source: SourceArgs,
     #[command(flatten)]
     node: NodeArgs,
-    /// Do not apply later erasures, blocks, demotions and key retirements again: they are the mistake.
+    /// Do not reapply later erasures, blocks, demotions and key retirements. Use this if they are what
+    /// you want to undo.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
     /// Whether to keep the backup's connections to providers, relay and bucket. Required if it has
     /// any.
     #[arg(long, value_name = "WHAT", value_enum)]
     connections: Option<Connections>,
-    /// The new member's id, if members were added that neither backup nor archive knows.
+    /// The id for the restored node. Set it if members were added later that are in neither the backup
+    /// nor the log archive.
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..=u64::from(u32::MAX)))]
     node_id: Option<u64>,
 }
@@ -77,7 +80,7 @@ pub(crate) struct Choices {
     pub(crate) no_reapply: bool,
     /// Whether to finalize the upgrade to this release as part of the restore.
     pub(crate) finalizes: bool,
-    /// Whether the command has the flag `--node-id`.
+    /// Whether the running command accepts `--node-id`, so that a warning can suggest it.
     pub(crate) takes_node_id: bool,
 }
 
@@ -245,8 +248,8 @@ impl Choices {
     }
 }
 
-/// Returns the command that raises the feature level by one. Its actor is not the cluster itself,
-/// because that would give the shop the defaults of a new one.
+/// Returns the command that raises the feature level by one. It is issued as an admin user, because a
+/// raise by the cluster itself would give the shop the default settings of a new shop.
 fn raise_level(from: Level) -> Command {
     let raise = FeatureLevelRaise { to: from.0 + 1, release: RELEASE.to_owned() };
     let actor = Actor::User { id: credentials::fresh_user(), role: Role::Admin };

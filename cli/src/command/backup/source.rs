@@ -41,7 +41,7 @@ pub(crate) struct ArchiveArgs {
     /// Replay up to and including this revision.
     #[arg(long, value_name = "REVISION", conflicts_with = "to_time")]
     to_revision: Option<u64>,
-    /// Go on although the archive has newer history that this backup does not lead to.
+    /// Restore even if the archive has newer changes that cannot be replayed onto this backup.
     #[arg(long)]
     accept_loss: bool,
 }
@@ -115,7 +115,7 @@ pub(crate) struct Source {
     pub(crate) archive: Option<Archive>,
     pub(crate) target: RestoreTarget,
     pub(super) accepts_loss: bool,
-    /// The name for the log archive in the warning that it is missing.
+    /// What to call the log archive when warning that it is missing, such as `--archive`.
     pub(crate) name_of_log: &'static str,
 }
 

@@ -105,8 +105,8 @@ pub(crate) struct Args {
     /// Measure the responses of a sold-out sale.
     #[arg(long)]
     sold_out: bool,
-    /// Time that a buyer has to pay, 1m to 14d. Nobody does, so the units of earlier orders come back
-    /// after that.
+    /// Time that a buyer has to pay, 1m to 14d. Unpaid orders expire after that, and their units go back
+    /// on sale.
     #[arg(long, value_name = parse::DURATION, default_value = "1d", value_parser = parse::seconds)]
     pay_within: u64,
     /// Create this many products with long descriptions first.

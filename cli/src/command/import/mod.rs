@@ -71,9 +71,9 @@ enum Verb {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum SameName {
-    /// Import nothing, and name the product.
+    /// Import nothing, and report the product that has the same name.
     Refuse,
-    /// Update that product.
+    /// Update the product that has the same name.
     Update,
     /// Create another product.
     Create,
@@ -110,7 +110,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = || anyhow::Ok(args.remote.client(Role::Admin)?.with_min_timeout(LIMIT));
     let import = match args.verb {
         Verb::Products { source, same_name, publish } => {
-            // A node of an earlier release does not know the parameter.
+            // Omit `same_name` for the default, because a node of an earlier release does not know this
+            // parameter.
             let same_name = match same_name {
                 None | Some(SameName::Refuse) => None,
                 Some(SameName::Update) => Some("update"),

@@ -35,7 +35,8 @@ pub(super) struct Choices {
 }
 
 impl Choices {
-    /// Sends the import, and prints its report. It exits as refused if an assigned line was not recorded.
+    /// Uploads a bank statement for import, and prints the report. Returns `Exit::Refused` if a line
+    /// that `--assign` gives to an order remains unrecorded.
     pub(super) async fn run(
         self,
         client: &Client,

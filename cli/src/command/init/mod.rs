@@ -43,7 +43,8 @@ use crate::node;
 
 const SETTINGS_FILE: &str = "cluster.toml";
 const DATA_DIR: &str = "data";
-/// Ten years. Only the shop's own proxy sees the certificate, and an expiry would close the shop.
+/// The lifetime of the generated certificates: ten years. Only the shop's own proxy sees them, and an
+/// expired one would take the shop offline.
 const CERTIFICATE_DAYS: u16 = 3650;
 
 #[derive(clap::Args)]
@@ -103,7 +104,7 @@ struct Answers {
     /// REST port; further nodes on the same machine count up [default: 7400].
     #[arg(long, value_parser = value_parser!(u16).range(1..=65_533))]
     port: Option<u16>,
-    /// Port between the nodes, counted in the same way [default: 7410].
+    /// Port between the nodes; further nodes on the same machine count up [default: 7410].
     #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..=65_533))]
     peer_port: Option<u16>,
     /// The proxy that terminates TLS [default: caddy, which gets its certificate by itself].

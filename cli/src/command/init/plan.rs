@@ -1,4 +1,4 @@
-//! The answers, checked against each other, and where the nodes go.
+//! Validates the answers to `init` against each other, and assigns each node its host and ports.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

@@ -1,6 +1,7 @@
 //! The proxies that a shop can choose from, and where their files go.
 
-/// Where the proxy finds `certs/ca.pem`. Its user may not enter the shop's directory.
+/// The path from which the proxy reads its copy of `certs/ca.pem`. The proxy's system user has no access
+/// to the shop's directory.
 pub(super) const AUTHORITY: &str = "/etc/ssl/firstcome-ca.pem";
 
 #[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Default)]

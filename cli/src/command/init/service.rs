@@ -1,6 +1,7 @@
-//! The systemd unit: that of `deploy/`, changed to run the shop where `init` has put it.
+//! Generates the systemd unit from the one in `deploy/`, adapted to run the shop from the directory that
+//! `init` set up.
 //!
-//! So a shop that was tried in a terminal keeps its data when it becomes a service.
+//! A shop that was first tried in a terminal therefore keeps its data when it becomes a service.
 
 use super::plan::Plan;
 use super::{DATA_DIR, SETTINGS_FILE};
@@ -28,7 +29,8 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
         .replace("ReadWritePaths=", &paths.join("\n"))?
         // `tmpfs` hides the home directories too, but still exposes the `BindPaths` above.
         .replace("ProtectHome=", "ProtectHome=tmpfs")?
-        // The user may be a person, whose other programs must keep their shared memory.
+        // Drop `RemoveIPC`: the service may run under a person's own account, and stopping it must not
+        // delete the shared memory of their other programs.
         .remove(&["Group=", "Environment=", "StateDirectory", "RemoveIPC="])?;
     Ok(unit.into_text())
 }

@@ -16,7 +16,7 @@ const HEAD: &str = "\
 # by one. {dir} is the directory of this file. To see every setting, add --print-config to `serve`.
 ";
 
-/// A part of the file.
+/// One section of the generated `cluster.toml`.
 struct Section {
     comment: &'static str,
     /// The prefixes of the setting keys that belong to this section.
@@ -64,7 +64,7 @@ const SECTIONS: [Section; 6] = [
     Section { comment: "Other settings.", prefixes: &[""], examples: &[] },
 ];
 
-/// The file, and the files beside it that only their owner may read.
+/// The text of `cluster.toml`, and the secret files beside it, which only their owner may read.
 pub(super) struct Settings {
     pub(super) text: String,
     /// The name and content of each secret file.
@@ -151,8 +151,8 @@ fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("tls.api.cert", "{dir}/certs/api.pem")?;
     builder.set("tls.api.key", "{dir}/certs/api.key")?;
     if !are_addresses(hosts) {
-        // A host's own name often resolves to loopback there, so listen on
-        // `[::]`, which covers IPv4 and IPv6.
+        // On the host itself, its name often resolves to loopback. So listen on `[::]`, which covers all
+        // IPv4 and IPv6 addresses.
         builder.set("node.listen.api", &format!("[::]:{}", plan.api_port))?;
         builder.set("node.listen.peer", &format!("[::]:{}", plan.peer_port))?;
     }

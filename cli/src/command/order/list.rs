@@ -29,10 +29,10 @@ pub(super) struct Args {
     /// With --staff: only orders of this customer.
     #[arg(long, requires = "staff", value_parser = parse::id)]
     customer: Option<String>,
-    /// With --staff: only orders of the customer whom the shop calls so.
+    /// With --staff: only orders of the customer who has this id in your own login system.
     #[arg(long, requires = "staff", conflicts_with = "customer", value_name = "SUBJECT")]
     external_subject: Option<String>,
-    /// Whose subject --external-subject is, if several issuers are configured.
+    /// The token issuer that assigned --external-subject, if several are configured.
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
     /// With --staff: only orders that need attention, for this reason or for any.
@@ -45,7 +45,8 @@ pub(super) struct Args {
     /// With --staff: true lists only the orders that are being packed, and false only the others.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
     packed: Option<String>,
-    /// With --staff: true lists only mere reservations, and false only the other orders.
+    /// With --staff: true lists only reservations that do not bind their buyer yet, and false only the
+    /// other orders.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
     reservation: Option<String>,
     #[command(flatten)]
@@ -83,7 +84,8 @@ impl Args {
     }
 }
 
-/// Formats orders as a table. It marks mere reservations, and orders that were paid through the sandbox.
+/// Formats orders as a table. It marks reservations that do not bind their buyer yet, and orders that
+/// were paid through the sandbox.
 pub(crate) fn table(orders: &[OrderBody]) -> String {
     let order = ["ID", "NUMBER", "STATUS", "CUSTOMER", "TOTAL", "PLACED AT"];
     let parts = ["SUBTOTAL", "SHIPPING", "TAX", "ITEMS"];

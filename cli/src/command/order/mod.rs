@@ -110,7 +110,7 @@ enum Verb {
     Note {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// It replaces the order's note. An empty text removes it.
+        /// The new note, which replaces the current one. An empty text removes the note.
         text: String,
     },
     /// Staff: exchange units of an order that is not shipped for another variant at the same price.
@@ -199,7 +199,8 @@ enum Verb {
         #[arg(long, conflicts_with = "reject")]
         shipped: bool,
     },
-    /// Staff: take up to 100 orders off the lists of outdated labels and called-off sales.
+    /// Staff: confirm that you have seen up to 100 orders that are flagged for an outdated shipping
+    /// label or a called-off sale.
     Acknowledge {
         /// Order ids (ord_...).
         #[arg(required = true, value_parser = parse::id)]

@@ -16,7 +16,7 @@ use crate::command::price::Price;
 #[derive(clap::Args)]
 #[command(group(clap::ArgGroup::new("buyer").args(["customer", "for_subject", "for_email"])))]
 pub(super) struct Args {
-    /// Sale to buy from (sal_...); in a sale over variants, that of the variant.
+    /// Sale to buy from (sal_...). If the sale has variants, use the variant's own sale id.
     #[arg(long, required_unless_present = "product", conflicts_with = "product")]
     #[arg(value_parser = parse::id)]
     sale: Option<String>,
@@ -46,19 +46,20 @@ pub(super) struct Args {
     /// Staff: the customer whose order it is.
     #[arg(long = "for", value_name = "usr_...", value_parser = parse::id)]
     customer: Option<String>,
-    /// Staff: the customer whose order it is, as the shop calls its own user.
+    /// Staff: order for the customer who has this id in your own login system.
     #[arg(long, value_name = "SUBJECT", conflicts_with = "customer")]
     for_subject: Option<String>,
-    /// Whose subject --for-subject is, if several issuers are configured.
+    /// The token issuer that assigned --for-subject, if several are configured.
     #[arg(long, requires = "for_subject")]
     issuer: Option<String>,
-    /// Admins: enter an order again that a restore has lost, also while the shop is closed.
+    /// Admins: re-enter an order that was lost in a restore. This works even while the shop is closed.
     #[arg(long, requires = "buyer")]
     lost: bool,
-    /// With --lost: the number that the order had. It keeps it, and cannot be entered twice.
+    /// With --lost: the order's original number. The order keeps that number, and cannot be entered
+    /// twice.
     #[arg(long, requires = "lost", value_parser = NonEmptyStringValueParser::new())]
     number: Option<String>,
-    /// With --lost: the buyer's e-mail address. An account that is lost too is created again.
+    /// With --lost: the buyer's e-mail address. If their account was lost too, it is created again.
     #[arg(long, value_name = "ADDRESS", requires = "lost")]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     for_email: Option<String>,
@@ -124,7 +125,7 @@ impl Args {
             number: self.number,
             email: self.for_email,
         };
-        // Without the fields for staff, this is also the body that a customer sends.
+        // Customers send the same body as staff, only without the staff-only fields.
         let body = with_raw(&order, "address", address);
         let body = with_raw(&body, "reserve", self.reserve.then_some(Value::Bool(true)));
         let body = with_raw(&body, "short_hold", self.short_hold.then_some(Value::Bool(true)));

@@ -86,7 +86,7 @@ Without them, an order that the transfer had paid is canceled.")]
 pub(super) struct Reversal {
     #[arg(help = ORDER)]
     id: OrderName,
-    /// Which of the order's transfers, counted from 1.
+    /// Number of the transfer within the order, counted from 1.
     #[arg(long, value_parser = parse::count::<u32>)]
     number: u32,
     /// The right amount. If a paid order is then short, the difference is waived.

@@ -1,4 +1,5 @@
-//! The verbs for a withdrawal that does not come with the buyer's login.
+//! Subcommands for a withdrawal from the contract without the buyer's login: recorded by staff, or
+//! confirmed with a mailed code.
 
 use firstcome_api_types::auth::EmailRequest;
 use firstcome_api_types::op;

@@ -13,7 +13,8 @@ use crate::command::price::{Price, TaxRate};
 use crate::command::shop;
 use crate::command::time;
 
-/// What a variant takes from its parent.
+/// The arguments that cannot be combined with `--parent`, because a variant inherits these values from
+/// its parent product.
 const INHERITED: [&str; 11] = [
     "name",
     "description",
@@ -72,10 +73,11 @@ pub(super) struct Args {
     /// For a pre-order: the first day of shipping, such as 2027-03-01.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
-    /// From then on, buyers cannot cancel a paid order.
+    /// The time from which buyers can no longer cancel a paid order.
     #[arg(long, value_name = "TIME")]
     cancel_until: Option<String>,
-    /// Make it a variant of this product, from which it takes all but stock, SKU and, if given, price and pictures.
+    /// Make it a variant of this product. It inherits everything but stock and SKU, and may have its own
+    /// price and pictures.
     #[arg(long, value_name = "prd_...", requires = "options", conflicts_with_all = INHERITED)]
     #[arg(value_parser = parse::id)]
     parent: Option<String>,

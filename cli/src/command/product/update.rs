@@ -65,7 +65,8 @@ pub(super) struct Args {
     /// New first day of shipping, such as 2027-03-01; an empty value removes it.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
-    /// From then on, buyers cannot cancel new orders once paid; an empty value removes it.
+    /// The time from which buyers can no longer cancel a paid order. It applies to new orders; an empty
+    /// value removes it.
     #[arg(long, value_name = "TIME")]
     cancel_until: Option<String>,
     /// Of a variant: all its options, such as Size=42.

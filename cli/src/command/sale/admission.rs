@@ -25,11 +25,11 @@ pub(super) struct Flags {
     /// From when buyers can enter the draw; an empty value means at once.
     #[arg(long, value_name = "TIME")]
     entries_open_at: Option<String>,
-    /// The most entries of the line that become orders in one second; an empty value means any number.
+    /// Maximum number of waitlist entries that become orders per second; an empty value means no limit.
     #[arg(long, value_name = "COUNT", value_parser = parse_pace)]
     admit_per_second: Option<Value>,
-    /// What counts as one person: account, mailbox or claim, separated by commas; an empty value means
-    /// the setting limit_by.
+    /// How to recognize one person for the purchase limit: account, mailbox or claim, separated by
+    /// commas; an empty value uses the setting limit_by.
     #[arg(long, value_name = "IDENTITIES", value_parser = parse_limit_by)]
     limit_by: Option<Value>,
     /// Who may buy.

@@ -17,7 +17,8 @@ pub(super) async fn run(
 ) -> anyhow::Result<Exit> {
     let response = client.send(op::call_off_sale(id, &SaleCancellation { reason })).await?;
     let exit = print(&response, format, shown)?;
-    // The sale is called off even if its product cannot be read now.
+    // The product is fetched only for a remark. Ignore a failure, because the sale is already called
+    // off.
     if let Some(sale) =
         response.parse_success::<SaleBody>()?.filter(|it| !it.draft && !format.is_json())
         && let Ok(product) = client.get(op::get_product(&sale.product_id)).await

@@ -61,7 +61,7 @@ pub(super) struct Args {
     /// Where and when buyers get an item that is not shipped [default: the shop's].
     #[arg(long, value_name = "TEXT")]
     pickup_instructions: Option<String>,
-    /// Add the units that the product's available stock lacks as new ones.
+    /// If the product has too few available units for the sale, add the missing ones as new stock.
     #[arg(long)]
     restock: bool,
     /// Hide the sale from buyers until `sale update --draft false`.
@@ -126,7 +126,8 @@ impl Args {
         let mut body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &OpeningBody::default(), client, format).await?;
         if is_sale_only && !sale.draft {
-            // This comes first, so that the other units are never for sale beside the new sale.
+            // Make the product sale-only before creating the sale, so that its remaining stock cannot be
+            // bought alongside the sale.
             sale_only::set(client, &sale.product_id, format).await?;
         }
         let response = client.send(op::create_sale::OPERATION.with_fields::<()>(&[], body)).await?;

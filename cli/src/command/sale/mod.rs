@@ -94,13 +94,13 @@ enum Verb {
     Remind(remind::Args),
     /// Show the draw of a sale: its entries, root and randomness.
     Draw {
-        /// Sale id (sal_...); in a sale over variants, that of the variant.
+        /// Sale id (sal_...). If the sale has variants, use the variant's own sale id.
         #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Show what buyers see of a draw: what became of its units and places.
     Outcome {
-        /// Sale id (sal_...); in a sale over variants, that of the variant.
+        /// Sale id (sal_...). If the sale has variants, use the variant's own sale id.
         #[arg(value_parser = parse::id)]
         id: String,
     },
@@ -343,7 +343,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Formats an extension, with a warning if orders keep a later deadline than the one that was asked for.
+/// Formats the result of extending a sale's payment deadlines. Prints a warning if some orders keep a
+/// deadline that is later than the requested one.
 fn extended(extension: &Value) -> String {
     if let Some(count) = extension["later_orders"].as_u64() {
         firstcome_terminal::output::note(&format!(

@@ -31,7 +31,8 @@ pub(super) struct Args {
     /// New closing time; must be in the future.
     #[arg(long, value_name = "TIME")]
     closes_at: Option<String>,
-    /// New price; before the sale has opened, or while it is paused. A variant's sale takes only this.
+    /// New price; only before the sale has opened, or while it is paused. For a variant's sale, only the
+    /// price can be changed.
     #[arg(long)]
     price: Option<Price>,
     /// New limit; customers keep the units they already have.
@@ -90,7 +91,8 @@ impl Args {
             sale_only::set(client, &sale.product_id, format).await?;
         }
         let exit = show(client, change.if_match(read.etag()?), format, shown).await?;
-        // The sale is published even if its warnings cannot be read now.
+        // The sale is fetched again only for its warnings. Ignore a failure, because that does not
+        // affect publishing it.
         if publishes
             && !format.is_json()
             && let Ok(sale) = client.get(op::get_sale(&self.id)).await

@@ -14,7 +14,7 @@ use crate::command::image::upload;
 use crate::command::price::{Price, TaxRate};
 use firstcome_api_types::shop::LinkBody;
 
-/// More than the 50,000 characters that a page may have take in any encoding.
+/// The size limit for a legal page's file. It fits the maximum of 50,000 characters in any encoding.
 const PAGE_BYTES_MAX: usize = 256 << 10;
 
 #[derive(clap::Args)]
@@ -41,9 +41,9 @@ pub(super) struct Changes {
     /// Tax rate that prices include, such as 19.
     #[arg(long, value_name = "PERCENT")]
     tax: Option<TaxRate>,
-    /// Shipping fee: AT,FR=9.90, or DE=4.90:200 for none from a subtotal of 200; * is all other
-    /// countries. CH=14.90@0 also sets the tax rate of goods shipped there to 0. Repeat it for each
-    /// rule; they replace the old ones.
+    /// Shipping rule, such as AT,FR=9.90; * stands for all other countries. DE=4.90:200 makes shipping
+    /// free from a subtotal of 200. CH=14.90@0 also sets the tax rate of goods shipped there to 0.
+    /// Repeat it for each rule; the new rules replace all old ones.
     #[arg(long, value_name = "COUNTRIES=FEE[:FREE_FROM][@TAX]", value_parser = parse_rule)]
     shipping: Vec<Rule>,
 }

@@ -57,7 +57,7 @@ pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     if is_changed {
         host.upgrade(args).await?;
     } else {
-        // An interrupted run may have left the node starting.
+        // Wait for the node anyway: it may still be starting after an interrupted `upgrade install`.
         host.await_ready(&mut None)
             .await?
             .map_err(|log| refused(format!("{} has stopped:\n{log}", host.name)))?;
@@ -111,7 +111,8 @@ impl<'a> Host<'a> {
             ))
             .into());
         }
-        // A unit that names a missing directory does not start.
+        // List only backup directories that exist, because a systemd unit that names a missing one does
+        // not start.
         let writable: Vec<PathBuf> =
             config.settings.backup_dirs().into_iter().filter(|it| it.exists()).collect();
         let unit =
@@ -265,7 +266,8 @@ impl<'a> Host<'a> {
         else {
             return Ok("There is no earlier program to go back to.".to_owned());
         };
-        // A build folder that the old unit points to may have the new program by now, or be gone.
+        // The old unit may point into a build folder that now holds the new program, or is gone. In that
+        // case, point the unit to the installed program's path.
         let old_path = unit::program_in(&old_unit).unwrap_or(&self.path);
         let old_unit = if program::is_same(&saved_program, old_path) {
             old_unit.clone()
@@ -326,8 +328,8 @@ fn require_newer(
     )))
 }
 
-/// Fails if this program is newer than the `installed` release. Going back saves the newer program where the
-/// older one was, so the same command would otherwise go forward again.
+/// Fails if this program is newer than the `installed` release. A downgrade saves the newer program in
+/// place of the older one, so repeating the downgrade command would otherwise upgrade the host again.
 fn require_way_back(installed: &str) -> Result<(), ExitError> {
     if installed.is_empty() || release_order(installed) >= release_order(RELEASE) {
         return Ok(());

@@ -1,7 +1,7 @@
-//! Whether the shop can do without this host's node for a restart.
+//! Checks whether the shop can keep selling while this host's node restarts.
 //!
-//! The node that is asked may run release 0.4.0, which tells a holder of the master key only who the members
-//! are and which of them answer. Their `/readyz` says the rest.
+//! The queried node may run release 0.4.0, which tells a holder of the master key only who the members
+//! are and which of them answer. So their readiness is read from their `/readyz`.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use firstcome_services::names::is_ready_at;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// How long each host waits for the one before it, which must check the shop and stop its node in that
-/// time.
+/// The length of one host's turn when several hosts upgrade at once. A host must check the shop and stop
+/// its node within this time.
 const TURN_TIME: Duration = Duration::from_secs(3);
 /// The fewest voters that keep a majority while one of them is down.
 const VOTERS_TO_SPARE_ONE: usize = 3;

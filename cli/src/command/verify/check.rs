@@ -1,4 +1,5 @@
-//! The checks of one draw, in the order of docs/reference/draw-formats.md. Each gives a sentence either way.
+//! The checks of one draw, in the order of `docs/reference/draw-formats.md`. Each returns a sentence for
+//! the user, whether it passes or fails.
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
@@ -187,7 +188,8 @@ fn committed(secret: &Hash, commitment: &Hash) -> Finding {
 /// that both documents contain are compared, so a briefly cached document causes no false alarm.
 fn unchanged(earlier: &Document, now: &Document) -> Finding {
     let root = |draw: &Document| draw.root.map(|(root, _)| root);
-    // Until somebody has entered, staff may change the opening.
+    // Staff may change the sale's opening until somebody has entered, so the earlier document is binding
+    // only once it has entries or a Merkle root.
     let is_binding = earlier.entries > 0 || earlier.root.is_some();
     let is_recounted = match (earlier.root.is_some(), now.root.is_some()) {
         (true, true) => earlier.entries != now.entries,

@@ -1,4 +1,5 @@
-//! Draw documents and receipts, with their hex decoded. Reading checks their form and believes nothing.
+//! Parses draw documents and receipts, and decodes their hex fields. Parsing checks only the format, and
+//! does not verify the content.
 
 use firstcome_api_types::draw::{BeaconBody, DrawBody, EntryDrawBody};
 use firstcome_api_types::rfc3339;
@@ -9,19 +10,19 @@ use firstcome_domain::{Millis, SaleId, WaitlistEntryId};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// What a shop says about the draw of one line.
+/// The shop's published description of the draw for one waitlist.
 pub(super) struct Document {
     /// The original JSON, as received.
     pub(super) json: Value,
     pub(super) sale: SaleId,
     pub(super) state: DrawState,
     pub(super) opens_at: Millis,
-    /// The openings that were put off.
+    /// The previous opening times, if staff have postponed the opening.
     pub(super) earlier_openings: Vec<Millis>,
     pub(super) entries: u32,
     pub(super) public_key: [u8; 32],
     pub(super) announced: Announced,
-    /// The root and its signature, from the freeze on.
+    /// The Merkle root of the entries and its signature, once the list of entries is frozen.
     pub(super) root: Option<(Hash, [u8; 64])>,
     /// The randomness, once the draw has been made.
     pub(super) randomness: Option<Hash>,

@@ -15,7 +15,7 @@ use super::report::{self, Verdict};
 use super::source::Source;
 use super::{files, order};
 
-/// The length of a compressed point of G2.
+/// The length of the drand beacon's public key, which is a compressed point in the BLS group G2.
 const BEACON_KEY_BYTES: usize = 96;
 
 #[derive(clap::Args)]

@@ -23,13 +23,15 @@ const DOCUMENT: &str = "draw.json";
 pub(super) const LEAVES: &str = "leaves.txt";
 const OUTCOME: &str = "outcome.json";
 const PLACES: &str = "places.csv";
-/// Without this marker, a copy that lacks its outcome means that the shop published none.
+/// The marker file for a saved draw whose outcome could not be read. Without it, a missing outcome means
+/// that the shop published none.
 const INCOMPLETE: &str = "incomplete.txt";
 const PLACES_HEAD: &str = "place,quantity,fate";
 /// The maximum size of a line of the places file, allowing for UTF-16 and quotes.
 const PLACE_BYTES_MAX: usize = 80;
 const JSON_BYTES_MAX: usize = 1 << 20;
-/// Of a list that has to be decoded in one piece: 5 million leaves in UTF-16.
+/// The size limit for a file of leaf hashes that must be decoded in memory: enough for 5 million leaves
+/// in UTF-16.
 const ENCODED_BYTES_MAX: u64 = 640 << 20;
 
 /// Returns the draw document files at `path`: the path itself if it is not a directory, else the
@@ -163,7 +165,7 @@ pub(super) fn is_evidence(file: &Path) -> bool {
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
     let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
     for (file, document) in files.iter().zip(documents) {
-        // A later release may have added fields.
+        // Compare only the fields of the saved document, because a later release may have added others.
         let is_same = |saved: Value| {
             let is_kept = |(name, value): (&String, &Value)| document.json[name] == *value;
             saved["root"] == document.json["root"]

@@ -1,12 +1,13 @@
-//! The list of a draw: reading it as it arrives, and its tree.
+//! Parses a draw's leaf hashes from a stream, and recomputes the Merkle root from an inclusion proof.
 
 use std::io;
 
 use firstcome_domain::draw::tree::{Hash, leaf_hash, node_hash};
 
-/// Leaves of all lines together, which take 32 bytes each: four times the longest waitlist.
+/// The maximum number of leaf hashes (32 bytes each) over all waitlists of a sale: four times the
+/// longest possible waitlist.
 pub(super) const LEAVES_MAX: usize = 20_000_000;
-/// A leaf in hex, with room for blanks and its line end.
+/// The maximum length of an input line: a leaf hash in hex, with room for white space and the line end.
 const LINE_BYTES_MAX: usize = 80;
 
 /// Parses one leaf per line from chunks of input that may end in the middle of a line.
@@ -14,7 +15,7 @@ pub(super) struct Reader {
     leaves: Vec<Hash>,
     line: Vec<u8>,
     leaves_max: usize,
-    /// Bounds the work on a file of blank lines.
+    /// How many more bytes of input are accepted. This bounds the work on a file of blank lines.
     bytes_left: usize,
 }
 

@@ -17,7 +17,7 @@ pub(super) enum Verdict {
     Failed,
 }
 
-/// The findings about one line. Bytes are in hex.
+/// The result of verifying the draw of one waitlist. Binary values are in hex.
 #[derive(Serialize)]
 pub(super) struct Report {
     pub(super) sale_id: String,
@@ -32,7 +32,8 @@ pub(super) struct Report {
     pub(super) seed: Option<String>,
     pub(super) checks: Vec<Check>,
     pub(super) closed_before_draw: bool,
-    /// As the shop signed it; `None` unless the line is verified, as are its interventions.
+    /// The draw's outcome as the shop signed it. This and `interventions` are `None` unless the draw is
+    /// verified.
     pub(super) outcome: Option<Value>,
     /// The outcome in words, or why there is none.
     pub(super) summary: Option<String>,
@@ -55,7 +56,7 @@ pub(super) struct Check {
 pub(super) struct Placed {
     pub(super) id: String,
     pub(super) index: u32,
-    /// `None` unless its line is verified.
+    /// The entry's position in the drawn order, or `None` unless its draw is verified.
     pub(super) place: Option<u32>,
     /// What became of the place; `None` if there is no outcome, or the place has not had its turn.
     pub(super) fate: Option<Fate>,

@@ -19,11 +19,12 @@ use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
 use super::outcome::{Missing, Outcome, Reported};
 
-/// A cache or a follower may still have a list from before the freeze. These are the waits after a
-/// short one, before it counts against the shop.
+/// The pauses between downloads of a list of leaf hashes that is too short. A cache or a follower may
+/// still serve the list from before it was frozen, so a short list fails verification only after these
+/// retries.
 const RETRY_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
 
-/// How often an outcome is read whose revision moves meanwhile.
+/// The maximum number of attempts to read a draw's outcome, if its revision changes during the read.
 const OUTCOME_ATTEMPTS: usize = 5;
 
 pub(super) enum Source {

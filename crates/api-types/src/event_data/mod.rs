@@ -139,7 +139,8 @@ pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
     }
 }
 
-/// Returns the data of an event that changes an order without giving it its next status.
+/// Returns the JSON `data` of an event that changes an order's details, such as its tracking number,
+/// rather than advancing its status.
 fn of_change(order: OrderChangedData, what: &OrderEvent, currency: Option<Currency>) -> Value {
     match what.clone() {
         OrderEvent::TrackingChanged { tracking_no, carrier } => {

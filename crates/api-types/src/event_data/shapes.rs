@@ -65,7 +65,7 @@ pub struct OrderStatusData {
     pub payment_id: String,
     pub from: words::OrderStatus,
     pub to: words::OrderStatus,
-    /// When a timer ends the new status.
+    /// When the order will leave the new status automatically.
     pub due_at: Option<String>,
     pub tracking_no: Option<String>,
 }
@@ -111,10 +111,10 @@ pub struct ReinstatedData {
 pub struct ExchangedData {
     #[serde(flatten)]
     pub order: OrderChangedData,
-    /// The pool of the units that were taken back.
+    /// The sale or product whose units were taken back.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub from: String,
-    /// The pool of the new units.
+    /// The sale or product that the new units come from.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
     pub to: String,
     pub quantity: u32,

@@ -88,9 +88,10 @@ words! {
         ReturnRequested "return_requested", PaymentFailed "payment_failed", Expired "expired",
         Confirmed "confirmed", Canceled "canceled", Returned "returned"
     }
-    /// `scheduled`: a mail will be sent. `sent`: it was, for the current opening. With any other status, none
-    /// is: the reminder was booked in the last hour (`too_late`), three were sent for this sale
-    /// (`limit_reached`), the buyer has no e-mail address here (`no_mailbox`), or has entered the draw.
+    /// The status of a reminder. `scheduled`: a mail will be sent. `sent`: it was sent for the current
+    /// opening time. With any other status no mail is sent: the reminder was booked in the last hour
+    /// (`too_late`), three were already sent for this sale (`limit_reached`), the buyer has no e-mail
+    /// address here (`no_mailbox`), or the buyer has entered the draw.
     ReminderStatus {
         Scheduled "scheduled", Sent "sent", TooLate "too_late", LimitReached "limit_reached",
         NoMailbox "no_mailbox", Entered "entered"
@@ -210,7 +211,7 @@ words! {
         Holding "holding", Paid "paid", Unpaid "unpaid", Left "left", OverLimit "over_limit",
         Waiting "waiting", RemovedByShop "removed_by_shop"
     }
-    /// What counts as one person.
+    /// A way to recognise buyers as the same person for purchase limits.
     Identity { Account "account", Mailbox "mailbox", Claim "claim" }
     /// Who may buy in a sale.
     SaleAccess { Open "open", Code "code" }
@@ -280,7 +281,7 @@ words! {
         NameUnknown "name_unknown", AddressNotAllowed "address_not_allowed", Tls "tls",
         ConnectionBroken "connection_broken"
     }
-    /// How the books of a provider differ from the orders.
+    /// How a payment provider's transactions differ from the shop's orders.
     ReconciliationDifference {
         CaptureMissingHere "capture_missing_here", CaptureMissingThere "capture_missing_there",
         AmountDiffers "amount_differs", RefundedThere "refunded_there",

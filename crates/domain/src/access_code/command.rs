@@ -14,7 +14,7 @@ pub const USES_MAX: u32 = 1_000_000;
 /// `POST /v1/admin/sales/{id}/access-codes`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AccessCodesAdd {
-    /// The whole sale.
+    /// The sale that the codes are for; for a sale with variants, the parent sale.
     pub sale: SaleId,
     /// Random bits from which a node derives the codes, so that a retry returns the same codes.
     pub batch: [u8; 16],
@@ -27,7 +27,7 @@ pub struct AccessCodesAdd {
 /// `POST /v1/admin/sales/{id}/access-code-revocations`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AccessCodesRevoke {
-    /// The whole sale.
+    /// The sale that the codes are for; for a sale with variants, the parent sale.
     pub sale: SaleId,
     /// The hash of each code.
     pub hashes: Vec<Digest>,

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct AccessCode {
     /// Its hash.
     pub hash: Digest,
-    /// The whole sale that it opens.
+    /// The sale that the code admits buyers to; for a sale with variants, the parent sale.
     pub sale: SaleId,
     /// How many orders and entries it is good for; 0 once it is withdrawn.
     pub uses: u32,
@@ -32,14 +32,15 @@ impl Row for AccessCode {
     }
 }
 
-/// Uses of a code that stay reserved for accounts that have left a draw. They count until the
-/// freeze.
+/// Uses of an access code that stay reserved for accounts that have left a draw. They count until the
+/// draw's list of entries is frozen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptUse {
-    /// The whole sale. The row is deleted when the sale closes.
+    /// The code's sale; for a sale with variants, the parent sale. The row is deleted when the sale
+    /// closes.
     pub sale: SaleId,
-    /// For the total over all accounts, the code's hash. For one account, that hash XOR the user
-    /// id.
+    /// Identifies whose reserved uses this row counts: the code's hash for the total over all accounts,
+    /// or that hash XOR the user id for one account.
     pub holder: Digest,
     /// The number of uses that are reserved.
     pub uses: u32,

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::row::{AcmeAccount, AcmeCertificate};
 use crate::kernel::version::Versioned;
 
-/// The most characters of a problem.
+/// The maximum length, in characters, of the text that says why a certificate order failed or is
+/// waiting.
 pub const PROBLEM_CHARS_MAX: usize = 1000;
 
 /// A step of a certificate order.

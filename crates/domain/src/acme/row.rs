@@ -30,7 +30,8 @@ pub struct Acme {
 pub struct AcmeAccount {
     /// The URL of the authority's directory.
     pub directory: String,
-    /// The thumbprint of its key, which answers to challenges end in. It is no secret.
+    /// The thumbprint of the account's key, which ends every response to an ACME challenge. It is not
+    /// secret.
     pub thumbprint: String,
     /// Its URL and its key.
     pub sealed: Sealed,

@@ -11,7 +11,7 @@ use crate::kernel::version::Versioned;
 pub struct AddressAdd {
     /// Fresh id.
     pub id: AddressId,
-    /// The address, sealed for the actor.
+    /// The address, encrypted with the key of the customer who sends the command.
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,
@@ -41,7 +41,8 @@ pub struct AddressRemove {
     pub if_version: Option<u64>,
 }
 
-/// Sets the countries of addresses stored at level 1, which the leader has decrypted.
+/// Fills in the plain-text country of addresses that were stored without one at feature level 1. The
+/// leader has decrypted the addresses to find their countries.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CountriesFill {
     /// Saved addresses, each with the version that was decrypted.

@@ -1,4 +1,5 @@
-//! Filling in the countries of addresses that were sealed at level 1.
+//! Fills in the plain-text country of addresses that were stored at feature level 1, where it was only
+//! inside the encrypted body.
 
 use super::command::CountriesFill;
 use super::row::Address;
@@ -28,8 +29,8 @@ impl Rule for CountriesFill {
                 draft.put_unstamped(Address { country: Some(country), ..(*row).clone() });
             }
         }
-        // Promotion skips entries that this decision wrote. That is harmless here: promotion has
-        // already run, and this command frees no units.
+        // Waitlist promotion skips entries that this decision has written. Writing them here is
+        // harmless: promotion has already run, and this command frees no units.
         for &(id, version, country) in &self.entries {
             let entry = draft.get::<WaitlistEntry>(id);
             if let Some(row) = entry.filter(|it| it.row.version == version && it.address.is_some())

@@ -24,7 +24,7 @@ pub struct Address {
 }
 
 indexes! {
-    /// A customer's addresses, by the entry that added them.
+    /// A customer's addresses, ordered by the revision at which they were added.
     AddressesByCustomer(1061, "addresses_by_customer", IndexKind::Stored):
         (UserId, Revision, AddressId);
     /// Addresses whose country is stored only inside the sealed body.

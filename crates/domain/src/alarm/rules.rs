@@ -14,7 +14,7 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::find::active_admins;
 
-/// The most entries in the row. That is more than all alarms on seven nodes.
+/// The maximum number of mailed alarms that are remembered. That is more than all alarms on seven nodes.
 const ENTRIES_MAX: usize = 256;
 
 impl Rule for AlarmReport {

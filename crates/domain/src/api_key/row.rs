@@ -54,7 +54,7 @@ pub struct ApiKey {
 }
 
 indexes! {
-    /// API keys by the entry that created them.
+    /// API keys, ordered by the revision at which they were created.
     ApiKeysByTicket(1063, "api_keys_by_ticket", IndexKind::Stored): (Revision, ApiKeyId);
     /// API keys by the instant at which they stop being listed.
     ApiKeysByEnd(1064, "api_keys_by_end", IndexKind::Stored): (Millis, ApiKeyId);

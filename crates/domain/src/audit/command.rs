@@ -13,7 +13,7 @@ use crate::label::row::LabelScope;
 pub struct OrderReveal {
     /// Which order.
     pub id: OrderId,
-    /// Why, sealed for the order.
+    /// The reason for revealing the data, encrypted for this order.
     pub reason: Sealed,
 }
 
@@ -22,7 +22,8 @@ pub struct OrderReveal {
 pub struct OrdersReveal {
     /// 1..=100 orders.
     pub ids: Vec<OrderId>,
-    /// Why, sealed for [`OrdersReveal::target`]. The setting `show_customers` makes it optional.
+    /// The reason for revealing the data, encrypted for [`OrdersReveal::target`]. The setting
+    /// `show_customers` makes it optional.
     pub reason: Option<Sealed>,
 }
 
@@ -46,7 +47,7 @@ pub struct OrdersSearch {
 pub struct UserReveal {
     /// Whose account.
     pub id: UserId,
-    /// Why, sealed for that user.
+    /// The reason for revealing the data, encrypted for this user.
     pub reason: Sealed,
 }
 
@@ -55,7 +56,7 @@ pub struct UserReveal {
 pub struct AddressExport {
     /// The request's filters, which describe the orders. The audit log records them as the target.
     pub orders: String,
-    /// Why, sealed for that target.
+    /// The reason for the export, encrypted for the audit log's target, `orders`.
     pub reason: Sealed,
     /// Its optional fields.
     #[serde(skip)]
@@ -101,7 +102,8 @@ pub enum ClusterRequest {
     ReloadCertificates,
     /// Not requested by a user: only a node may record these.
     Automatic(AutomaticChange),
-    /// Let refunds go out although the bucket has not answered. From level 6 on.
+    /// Lets refunds go out even though the backup bucket has not answered. Available from feature level
+    /// 6.
     ReleaseRefunds,
 }
 

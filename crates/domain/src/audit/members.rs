@@ -7,8 +7,8 @@ use super::command::{AutomaticChange, ClusterRequest};
 use super::row::{AuditEntry, AuditHead};
 use crate::view::{RowSource, View as _};
 
-/// A request of staff that is this much older than the cluster's own removal of the same member may
-/// still have been the one that took effect.
+/// How far before the cluster's automatic removal of a member to search the audit log. A staff request
+/// to remove the same member within this time may still be the one that took effect.
 const OVERLAP_MS: i64 = 60_000;
 
 impl ClusterRequest {

@@ -23,7 +23,7 @@ pub struct AuditEntry {
     pub action: String,
     /// The id of the object acted on, or a word that describes it.
     pub target: String,
-    /// Why, sealed for the target.
+    /// The reason that staff gave, encrypted for `target`.
     pub reason: Option<Sealed>,
     /// The hash of the entry before; zeros before the first.
     pub previous: [u8; 32],

@@ -132,7 +132,8 @@ impl Rule for ClusterChange {
     }
 }
 
-/// Enough for every filter of the list of orders.
+/// The maximum length of an export's filter text in the audit log, which is enough for every filter of
+/// the order list.
 const FILTERS_CHARS_MAX: usize = 400;
 
 /// As long as the names of nodes in `cluster.toml` may be.
@@ -154,7 +155,8 @@ pub(crate) fn record(
 ) {
     let (actor, api_key) = match actor {
         Actor::User { id, role } if is_staff(role) => (id, None),
-        // Staff have the customer role when they manage their own account.
+        // Audit changes of a second factor for any role, because staff act with the customer role when
+        // they manage their own account.
         Actor::User { id, .. } if action.starts_with("SecondFactor") => (id, None),
         Actor::ApiKey { owner, key, .. } => (owner, Some(key)),
         Actor::Node if matches!(action, "ClusterChange" | "InvitationRedeem") => {

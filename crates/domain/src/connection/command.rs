@@ -12,13 +12,15 @@ use crate::kernel::version::Versioned;
 pub struct ConnectionSet {
     /// The service that the connection is for.
     pub service: Service,
-    /// The version that the new settings were made from; 0 if there was none.
+    /// The version of the connection that the new settings are based on; 0 if there was no connection
+    /// yet.
     pub if_version: u64,
     /// Its settings and secrets.
     pub sealed: Sealed,
     /// Whether earlier payments belong to another account of the provider.
     pub is_new_account: bool,
-    /// The admins who were told through the old relay. The others get a notice.
+    /// The admins who were already mailed about this change through the old SMTP relay. The other admins
+    /// get a notice.
     pub told: Vec<UserId>,
 }
 
@@ -27,7 +29,7 @@ pub struct ConnectionSet {
 pub struct ConnectionRemove {
     /// The service that the connection is for.
     pub service: Service,
-    /// As in [`ConnectionSet`].
+    /// The admins who were already mailed about the removal, as in [`ConnectionSet`].
     pub told: Vec<UserId>,
 }
 

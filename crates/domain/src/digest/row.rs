@@ -25,7 +25,7 @@ pub struct Waiting {
     pub to_ship: u32,
     /// Withdrawals that staff have to decide.
     pub withdrawals: u32,
-    /// Orders that are listed for any other reason.
+    /// Orders that need the attention of staff for any other reason.
     pub listed: u32,
     /// Returns that were requested.
     pub returns: u32,

@@ -22,16 +22,16 @@ pub struct DrawPlan {
 /// Where the randomness of a draw comes from.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Randomness {
-    /// A round of a drand chain.
+    /// The draw's randomness comes from a round of a drand chain, a public randomness beacon.
     Beacon(Chain),
-    /// A secret of the cluster.
+    /// The draw's randomness comes from a secret of the cluster, which is revealed for the draw.
     Local {
         /// The SHA-256 of the secret.
         commitment: Hash,
     },
 }
 
-/// A drand chain.
+/// The parameters of a drand chain: a public beacon that publishes a signed random value in each round.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Chain {
     /// The BLS key that signs its rounds.

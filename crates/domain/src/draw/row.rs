@@ -1,4 +1,4 @@
-//! The rows of a draw: its state, its leaves, and its entrants.
+//! The rows of a draw: its state, the leaves of its Merkle tree, and its entrants.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,15 +39,16 @@ impl DrawState {
 pub struct Draw {
     /// Its sale.
     pub sale: SaleId,
-    /// The number of leaves, including those of entries that have left.
+    /// The number of leaves in the draw's Merkle tree, including those of entries that have left the
+    /// draw.
     pub entries: u32,
-    /// The Merkle root, from the opening on.
+    /// The Merkle root of all entries, set when the sale opens.
     pub root: Option<Hash>,
     /// The random value that decided the order of the entries.
     pub randomness: Option<Hash>,
     /// The signature of the beacon's round. The randomness is its hash.
     pub beacon_signature: Option<Vec<u8>>,
-    /// The first place that has not been visited.
+    /// The next position in the drawn order to be served.
     pub cursor: u32,
     /// How many waiting entries the cursor has not reached, by quantity. The cursor advances only
     /// while the available units are enough for one of them.
@@ -101,28 +102,29 @@ impl Draw {
     }
 }
 
-/// A waitlist entry's part in a draw.
+/// The data that a waitlist entry has if it takes part in a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Lot {
-    /// The index of its leaf.
+    /// The index of the entry's leaf in the draw's Merkle tree.
     pub index: u32,
-    /// Hides the entry's id in the leaf; only its owner sees it.
+    /// A salt that hides the entry's id in its Merkle leaf. Only the entry's owner sees it.
     pub salt: [u8; 32],
-    /// Its place, set when the cursor passes it because it wants more than is available. In a draw
-    /// with a report, set as soon as the cursor reaches it.
+    /// The entry's position in the drawn order, set when the draw skips the entry because it wants more
+    /// units than are available. In a draw with a report, it is set as soon as the draw reaches the
+    /// entry.
     pub passed_at: Option<u32>,
 }
 
-/// One leaf. It never changes, and outlives its entry.
+/// One leaf of a draw's Merkle tree. It never changes, and outlives its waitlist entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawLeaf {
     /// The draw's sale.
     pub sale: SaleId,
-    /// From 0, in the order of the log.
+    /// The leaf's index, from 0, in the order in which the entries were logged.
     pub index: u32,
     /// See [`tree::leaf`].
     pub leaf: Hash,
-    /// Whose leaf it is.
+    /// The waitlist entry that this leaf stands for.
     pub entry: WaitlistEntryId,
     /// The hashes of the complete Merkle subtrees whose last leaf is this one, from height 1 up.
     pub subtrees: Vec<Hash>,
@@ -139,8 +141,8 @@ impl<F: Fn(u32) -> Option<Arc<DrawLeaf>>> Tree for Leaves<F> {
     }
 }
 
-/// Remembers a customer's leaf, so that they get the same one if they enter again. Deleted when the
-/// sale closes.
+/// Remembers a customer's Merkle leaf in a draw, so that they get the same one if they leave and enter
+/// again. The row is deleted when the sale closes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Entrant {
     /// The draw's sale.
@@ -149,7 +151,7 @@ pub struct Entrant {
     pub customer: UserId,
     /// Their entry.
     pub entry: WaitlistEntryId,
-    /// Its lot.
+    /// The entry's leaf index and salt.
     pub lot: Lot,
 }
 

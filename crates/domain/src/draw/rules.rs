@@ -1,4 +1,4 @@
-//! Drawing: one log entry, however many have entered.
+//! Performs a draw. That takes a single log entry, however many buyers have entered.
 
 use std::sync::Arc;
 
@@ -44,7 +44,8 @@ impl Rule for DrawThrow {
         let mut is_new = false;
         for id in sale.sales_with_stock() {
             let Some(line) = draft.get::<Sale>(id) else { continue };
-            // A variant's opening timer may not have run yet, so freeze its list here.
+            // The timer that opens a variant's sale may not have run yet, so freeze its list of entrants
+            // here.
             list::follow(draft, &line);
             if let Some(draw) = draft.get::<Draw>(id).filter(|draw| draw.randomness.is_none()) {
                 let beacon_signature = self.round.map(|_| self.proof.clone());

@@ -17,12 +17,13 @@ pub fn seed(sale: SaleId, root: &Hash, randomness: &Hash) -> Hash {
     hash.chain_update(root).chain_update(randomness).finalize().into()
 }
 
-/// A permutation of `0..entries`. One place costs 90 hashes, however many entries there are.
+/// A pseudorandom permutation of `0..entries`. Computing one position takes 90 hashes, however many
+/// entries there are.
 #[derive(Clone, Debug)]
 pub struct Shuffle {
     seed: Hash,
     entries: u32,
-    /// Each round with its pivot; none without entries.
+    /// The number and the pivot of each round of the shuffle. Empty if there are no entries.
     rounds: Vec<(u8, u32)>,
 }
 

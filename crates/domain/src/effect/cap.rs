@@ -12,8 +12,9 @@ use crate::order::row::{Order, Status};
 use crate::settings::row::SettingsExtra;
 
 const DAY_MS: i64 = 24 * 3_600_000;
-/// The law wants a withdrawal acknowledged, so an order's first one may exceed the limit by this much. It
-/// cannot be exempt for an unpaid order, because a buyer can place any number of those.
+/// How far the mail that acknowledges an order's first withdrawal may exceed the daily mail limit, since
+/// the law requires that mail. For unpaid orders it cannot be fully exempt, because a buyer can place
+/// any number of them.
 const WITHDRAWALS_BEYOND: u32 = 80;
 
 /// How the limit applies to a mail.

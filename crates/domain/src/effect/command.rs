@@ -13,7 +13,7 @@ pub enum Attempt {
     /// The attempt is starting. A call that moves money is reported before it is made: the commit
     /// proves that the effect is still wanted and that the leader still has a quorum.
     Begun,
-    /// It is done.
+    /// The attempt succeeded.
     Done,
     /// It may succeed later.
     Retry {
@@ -27,10 +27,11 @@ pub enum Attempt {
         /// Why it failed.
         code: String,
     },
-    /// Like `Done`, for a mail that has left at this instant. From level 4 on.
+    /// The mail was sent successfully at this time. From feature level 4 on.
     Sent(Millis),
-    /// Like `Retry`, for one call to a payment provider. All calls of a payment share an effect, so this is
-    /// ignored if another call has taken the effect over meanwhile. From level 5 on.
+    /// This call to a payment provider failed, and may succeed later. All calls of a payment share one
+    /// outbox entry, so the report is ignored if another call has replaced this one meanwhile. From
+    /// feature level 5 on.
     RetryCall {
         /// The call that was made.
         call: Call,

@@ -22,11 +22,12 @@ use crate::mailing::row::{Content, Mailing, MailingMail};
 use crate::order::row::Order;
 use crate::view::View as _;
 
-/// How many of an order's unsent mails are examined, oldest first. Any later one is behind these.
+/// The most unsent mails about one order that are examined, oldest first. Any later mail has to wait for
+/// these anyway.
 const EXAMINED_MAX: usize = 64;
 
-/// Updates the copies and the sequence of the order mails that this decision has queued, ended or
-/// queued again.
+/// Keeps mails about an order in sequence, and maintains the copy of the order that is stored with each
+/// mail. Covers the mails that this decision has queued, finished or queued again.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed = draft.written::<Effect>().filter(|(before, now)| {
         now.order().is_some() && before.is_none_or(|it| it.failed != now.failed)
@@ -34,8 +35,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
     let gone: Vec<_> =
         draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
-    // Archiving an order removes it from its chain of reinstatements, whose
-    // other orders may have waiting mails.
+    // An order and the orders that reinstate it share one sequence of mails. Archiving an order breaks
+    // that chain, and the other orders may have mails waiting.
     let archived = draft.deleted::<Order>();
     let neighbors = archived.flat_map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
     let neighbors: Vec<_> = neighbors.flatten().collect();
@@ -81,8 +82,8 @@ fn chain_of(draft: &mut Draft<'_>, order: OrderId) -> BTreeSet<OrderId> {
     chain
 }
 
-/// Stores a copy of the order that a new mail is about. The copy leaves out what no mail shows, and
-/// what an erasure or a rotation of keys would otherwise have to reach.
+/// Stores a copy of the order that a new mail is about. The copy omits data that no mail shows, and data
+/// that erasing a customer or rotating keys would otherwise have to update.
 fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
     let Some(order) = mail.order().and_then(|id| draft.get::<Order>(id)) else { return };
     let mut order = lazy::extended(draft.base(), &order).unwrap_or_else(|| (*order).clone());
@@ -94,8 +95,8 @@ fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
     draft.put(MailedOrder { mail: mail.id, order, is_resent: false });
 }
 
-/// Lets the first unsent mail about `orders` go, and puts the `new` mails behind the earlier ones. A
-/// mail that was let go is never held again, since the worker may be sending it.
+/// Releases the oldest unsent mail about `orders` for sending, and makes the `new` mails wait for
+/// earlier ones. A released mail is never held again, since the mail worker may already be sending it.
 fn sequence(draft: &mut Draft<'_>, orders: &BTreeSet<OrderId>, new: BTreeSet<EffectId>) {
     let mut stored: Vec<_> = orders.iter().flat_map(|order| stored_mails(draft, *order)).collect();
     stored.sort_unstable_by_key(|(_, revision, id)| (*revision, *id));
@@ -121,8 +122,8 @@ fn stored_mails(draft: &Draft<'_>, order: OrderId) -> Vec<(OrderId, Revision, Ef
     draft.base().scan::<MailsByOrder>(first, last, EXAMINED_MAX)
 }
 
-/// Deletes the unsent mails about an order, including those that this decision has queued. The notices
-/// of a mailing stay, because they are composed from the current order.
+/// Deletes the unsent mails about an order, including those that this decision has queued. Notices from
+/// bulk mailings are kept, because they are composed from the order's current state.
 pub(crate) fn drop_unsent(draft: &mut Draft<'_>, order: OrderId) {
     let new = draft.written::<Effect>().filter(|(_, it)| it.order() == Some(order));
     let mut mails: Vec<_> = new.map(|(_, it)| it.id).collect();

@@ -6,20 +6,24 @@ use crate::kernel::id::EffectId;
 use crate::kernel::row::{IndexKind, indexes};
 use crate::kernel::value::Millis;
 
-/// Codes of attempts that fail until somebody repairs the sender's account or settings.
+/// Error codes of sending attempts that keep failing until somebody repairs the sender's mail account or
+/// settings.
 const ACCOUNT_CODES: [&str; 5] =
     ["smtp_account", "smtp_quota", "smtp_login", "smtp_tls", "smtp_no_starttls"];
-/// Codes of attempts that fail until the server, or the connection to it, works again.
+/// Error codes of sending attempts that keep failing until the mail server, or the connection to it,
+/// works again.
 const SERVER_CODES: [&str; 5] =
     ["smtp_unreachable", "smtp_timeout", "smtp_broken", "smtp_busy", "disk"];
 
-/// The code of a mail that is not tried yet, because an earlier mail about its order has not left.
+/// The status code of a mail that is held back because an earlier mail about the same order has not been
+/// sent yet.
 pub const BEHIND: &str = "behind_earlier_mail";
 
 /// How urgently a mail must be sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
-    /// Mail to admins about an alarm. There are few, and no queue of codes may delay them.
+    /// Mail to admins about an alarm. Such mails are few, and must not wait behind a backlog of
+    /// verification codes.
     Alarm,
     /// Somebody is waiting for it, and it expires: codes, reset links, and waitlist promotions.
     Urgent,
@@ -68,6 +72,7 @@ impl MailBlocker {
 }
 
 indexes! {
-    /// Mail to be sent, by priority, whether it is held, and the instant of the next attempt.
+    /// Unsent mails, sorted by priority, by whether they are held back, and by the time of the next
+    /// attempt.
     MailByPriority(1100, "mail_by_priority", IndexKind::Live): (u8, bool, Millis, EffectId);
 }

@@ -1,4 +1,4 @@
-//! An effect that is pending or failed.
+//! The rows of the outbox: mails and calls to payment providers that are pending or have failed.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +23,7 @@ pub enum Work {
     Payment(PaymentCall),
 }
 
-/// Effects of different lanes do not wait for each other.
+/// A queue of the outbox. Effects in different lanes do not wait for each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lane {
     /// Mail.
@@ -51,8 +51,8 @@ pub struct PaymentCall {
     pub call: Call,
     /// The deadline for starting the call: after it, the money is not requested.
     pub not_after: Option<Millis>,
-    /// When a node last started the call, which may therefore have reached the provider. From level 7
-    /// on, a call about a link keeps the time of its first start.
+    /// When a node last started the call, which may therefore have reached the provider. From feature
+    /// level 7 on, a call about a payment link keeps the time of its first attempt.
     pub begun_at: Option<Millis>,
     /// The provider to call; absent at level 1, where only the order names it.
     pub provider: Option<Provider>,
@@ -69,14 +69,14 @@ impl PaymentCall {
 /// What a mail says.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Mail {
-    /// Recipient and text, sealed for the effect.
+    /// A complete mail, whose recipient and text are encrypted and bound to this effect.
     Letter {
         /// The content, in the mailer's format.
         sealed: Sealed,
         /// When its code or link expires, or it is no longer worth sending.
         expires_at: Millis,
     },
-    /// To a user, at the address of their account when it is sent.
+    /// A notice to a user. It goes to the address that their account has at the time of sending.
     Notice {
         /// The recipient.
         user: UserId,
@@ -115,54 +115,58 @@ pub enum Notice {
     },
     /// Their second factor was set up or removed, or got new recovery codes. From level 2 on.
     SecondFactorChanged,
-    /// Their password was entered with six wrong codes in a row. From level 2 on.
+    /// The user's password was entered correctly, but with six wrong second-factor codes in a row. From
+    /// feature level 2 on.
     SecondFactorGuessed,
-    /// What a mailing says. From level 3 on.
+    /// One mail of a bulk mailing. From feature level 3 on.
     Mailing(MailingMail),
-    /// Their waitlist entry ended without an order, at its turn or through staff. From level 3 on.
+    /// The user's waitlist entry ended without an order, either when its turn came or because staff
+    /// removed it. From feature level 3 on.
     PlaceEnded(WaitlistEntryId),
     /// Somebody requested a sign-in code, but their account needs its password. From level 3 on.
     UsePassword,
     /// Something happened that every admin must know of. From level 4 on.
     Admin(AdminNotice),
-    /// The mailed alarm with this number was raised. From level 5 on.
+    /// The alarm with this number was raised. From feature level 5 on.
     AlarmRaised(u64),
-    /// The mailed alarm with this number has ended. From level 5 on.
+    /// The alarm with this number has ended. From feature level 5 on.
     AlarmEnded(u64),
-    /// What was waiting for staff on this morning. From level 5 on.
+    /// The daily summary of what was waiting for staff on the morning with this timestamp. From feature
+    /// level 5 on.
     Digest(Millis),
     /// A sale that they asked to be reminded of opens soon. From level 5 on.
     Reminder {
-        /// The whole sale.
+        /// The sale or, for a variant, its parent sale.
         sale: SaleId,
-        /// Its opening when the mail was queued.
+        /// The sale's opening time when the mail was queued.
         opens_at: Millis,
     },
-    /// This API key was made, and acts with their permissions. From level 7 on.
+    /// This API key was created, and acts with the user's permissions. From feature level 7 on.
     ApiKeyCreated(ApiKeyId),
-    /// The sale that they asked to hear of is open, or opens too soon for a reminder. From level 7 on.
+    /// The user asked to be told of a product's next sale, and that sale is open, or opens too soon for
+    /// a reminder. From feature level 7 on.
     NextDrop {
-        /// The whole sale.
+        /// The sale or, for a variant, its parent sale.
         sale: SaleId,
         /// The variant that they had chosen.
         variant: Option<ProductId>,
     },
 }
 
-/// What all admins are told, because it could redirect money or sign-in codes.
+/// A change that all admins are mailed about, because it could redirect money or sign-in codes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AdminNotice {
-    /// A connection was set or removed.
+    /// The settings for this external service were set or removed.
     ConnectionChanged(Service),
     /// The instructions for paying by transfer were changed.
     PaymentInstructionsChanged,
-    /// A host has used an invitation, and its node has this number in its name.
+    /// A host has used an invitation to join the cluster. Holds the number in its node's name.
     HostJoined(u64),
-    /// The shop's names were changed, by the change with this number. From level 5 on.
+    /// The shop's domain names were changed. Holds the number of that change. From feature level 5 on.
     NameChanged(u64),
 }
 
-/// What a customer is told of an order, other than its next status.
+/// What a mail tells a customer about an order, other than a change of status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderNotice {
     /// Staff gave them more time to pay.
@@ -183,22 +187,24 @@ pub enum OrderNotice {
     Exchanged,
     /// Staff removed units from it without refunding any money. From level 3 on.
     UnitsRemoved,
-    /// It waits for its address, before a transfer can be asked for. This and the later ones are sent
-    /// from level 4 on.
+    /// The order needs a shipping address before the buyer can be asked for a bank transfer. This and
+    /// the later variants are sent from feature level 4 on.
     AddressWanted,
-    /// Its total changed after they were asked for a transfer.
+    /// The order's total changed after the buyer was asked for a bank transfer.
     TotalChanged,
     /// Half of their time to pay is over.
     Reminder,
-    /// The transfer with this position among its captures came too late, and goes back.
+    /// A bank transfer came too late, and will be paid back. Holds its position among the captures of
+    /// the order's payment.
     LateTransfer(u32),
     /// A refund that they were told of has failed.
     RefundFailed(RefundId),
-    /// Their statement of withdrawal with this position was received.
+    /// The buyer's withdrawal from the contract was received. Holds its position among the order's
+    /// withdrawals.
     Withdrawn(u8),
     /// Staff rejected their withdrawal at this instant.
     WithdrawalRejected(Millis),
-    /// They paid in the other shop after their link had ended.
+    /// The buyer paid in the seller's other shop after their payment link had ended.
     PaidLate,
     /// A transfer arrived or was reversed, and the order is still unpaid. From level 5 on.
     BalanceChanged,
@@ -222,8 +228,8 @@ pub struct Effect {
     pub work: Work,
     /// Attempts that failed.
     pub attempts: u32,
-    /// When it is tried next. For a failed effect, when its sealed content or else its row is
-    /// dropped.
+    /// When the effect is tried next. If it has failed for good: when its encrypted content is dropped
+    /// or, if it has none, when its row is deleted.
     pub next_at: Millis,
     /// When retries stop.
     pub give_up_at: Millis,
@@ -240,7 +246,7 @@ indexes! {
     EffectsByNext(1057, "effects_by_next", IndexKind::Live): (u8, Millis, EffectId);
     /// Failed effects, by the instant at which they are dropped.
     EffectsFailed(1058, "effects_failed", IndexKind::Stored): (Millis, EffectId);
-    /// Effects by the entry that asked for them.
+    /// Effects, by the log entry that created them.
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
     /// Calls to payment providers, by [`PaymentCall::queue`] and the instant of the next attempt.
     CallsByQueue(1101, "calls_by_queue", IndexKind::Live): ((u8, u8), Millis, EffectId);
@@ -278,7 +284,8 @@ impl Effect {
         }
     }
 
-    /// Returns the user to whom this notice goes. A letter has its recipient sealed.
+    /// Returns the user to whom this notice goes, or `None` for any other effect. The recipient of a
+    /// `Mail::Letter` is encrypted.
     pub const fn recipient(&self) -> Option<UserId> {
         if let Work::Mail(Mail::Notice { user, .. }) = self.work { Some(user) } else { None }
     }
@@ -358,7 +365,8 @@ pub struct MailedOrder {
     pub mail: EffectId,
     /// The order, without its payment method and its bank references.
     pub order: Order,
-    /// The mail had failed, and staff queued it again, so later mails may have gone out before it.
+    /// Whether the mail had failed and staff queued it again. If so, later mails may have been sent
+    /// before it.
     pub is_resent: bool,
 }
 
@@ -374,8 +382,8 @@ impl Row for MailedOrder {
     }
 }
 
-/// The mails that count against a buyer's daily limit.
-/// A Tick drops the row a day after the last one.
+/// The mails that count against a buyer's daily limit. The periodic `Tick` command deletes the row a day
+/// after the last mail.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BuyerMails {
     /// The buyer.

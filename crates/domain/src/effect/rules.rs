@@ -79,8 +79,8 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
         | Status::Expired
         | Status::Canceled
         | Status::Returned => true,
-        // The customer caused these, and the rule that handles them sends its own mail; or nothing
-        // changes for the customer.
+        // These statuses need no mail here: either the customer caused the change and its rule sends a
+        // mail of its own, or nothing changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
     // Once an external order is paid, the other shop sends the buyer's mails.
@@ -217,7 +217,8 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
         (_, None) => return Ok(Done::Accepted),
         (Attempt::Begun, Some(effect)) => {
             if let Work::Payment(call) = effect.work {
-                // The wait for a link to close counts from the first attempt.
+                // For a payment link, keep the time of the first attempt, because the wait for the link
+                // to close counts from then.
                 let keeps_first =
                     matches!(call.call, Call::Link { .. }) && draft.has(Feature::LinkCloseWait);
                 let begun_at = if keeps_first { call.begun_at.unwrap_or(now) } else { now };
@@ -227,7 +228,8 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
             return Ok(Done::Accepted);
         }
         (Attempt::Done | Attempt::Sent(_), Some(effect)) => {
-            // A payment's result is recorded on its order, which then updates the effect.
+            // Only a mail leaves the outbox here. The result of a payment call is recorded on its order,
+            // which then updates the effect.
             if matches!(effect.work, Work::Mail(_)) {
                 draft.delete::<Effect>(command.id);
                 let at = if let Attempt::Sent(at) = command.attempt { at.min(now) } else { now };
@@ -259,11 +261,11 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
     let (work, next_at, failed) = match (&effect.work, next_at) {
         // Payment calls are retried forever.
         (Work::Payment(_), None) => (effect.work.clone(), now.plus(WAIT_MAX_MS), false),
-        // Staff may send it again until its code expires.
+        // Keep the content of the failed mail, so that staff can resend it until its code expires.
         (Work::Mail(Mail::Letter { expires_at, .. }), None) if has_notices && now < *expires_at => {
             (effect.work.clone(), *expires_at, true)
         }
-        // It will not be sent, so its content is dropped.
+        // This mail will never be sent, so drop its content.
         (Work::Mail(Mail::Letter { expires_at, .. }), None) => {
             let letter = Mail::Letter { sealed: Sealed(Vec::new()), expires_at: *expires_at };
             (Work::Mail(letter), now.plus(FAILED_LIFE_MS), true)

@@ -15,11 +15,11 @@ pub struct EmailCodeRequest {
     pub purpose: CodePurpose,
     /// Which address.
     pub email: EmailIndex,
-    /// The MAC of the code, or SHA-256 of the secret.
+    /// The MAC of the code or, for a password reset link, the SHA-256 of its secret.
     pub mac: [u8; 32],
     /// Fresh id of the mail.
     pub effect: EffectId,
-    /// The mail with the code, sealed for that id.
+    /// The mail with the code, encrypted and bound to the mail's id.
     pub letter: Sealed,
 }
 

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 /// How long after its request a code can be used, however long its mail waits.
 pub const CODE_LIFE_MAX_MS: i64 = 2 * 60 * 60 * 1000;
 
-/// One row per purpose and exact address.
+/// The verification codes that were issued for one purpose and one exact spelling of an e-mail address.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IssuedCodes {
     /// What they are for.
@@ -30,9 +30,10 @@ pub struct IssuedCodes {
 /// One code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IssuedCode {
-    /// Its MAC, or SHA-256 of the secret. Zero if the address got a notice in place of a code.
+    /// The MAC of the code or, for a password reset link, the SHA-256 of its secret. Zero if the address
+    /// got a notice instead of a code.
     pub mac: [u8; 32],
-    /// Wrong tries since its request.
+    /// The number of wrong guesses since the code was requested.
     pub attempts: u32,
     /// When it expires; set to the instant of use once it was used.
     pub expires_at: Millis,
@@ -56,7 +57,8 @@ impl IssuedCode {
 indexes! {
     /// Rows by the instant at which they can be dropped.
     IssuedCodesByEnd(1125, "issued_codes_by_end", IndexKind::Stored): (Millis, EmailCodeKey);
-    /// Rows by the mails of their unsent codes. Only half of a mail's id fits into the key.
+    /// Finds a row of issued codes by the id of a code's unsent mail. Only half of that id fits into the
+    /// key.
     IssuedCodesByMail(1126, "issued_codes_by_mail", IndexKind::Stored): (u64, EmailCodeKey);
 }
 

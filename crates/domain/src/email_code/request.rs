@@ -44,7 +44,8 @@ pub(crate) fn request_for(
     let sends = Sends::next(request.before.as_deref().map(EmailCode::sends), draft.now());
     let is_fresh = draft.get::<Effect>(command.effect).is_none();
     let lasts = draft.has(Feature::LastingCodes);
-    // Issue the code despite the refusal, so that strangers cannot lock the owner out by using up the limit.
+    // Issue an account's sign-in code even if the rate limit refuses the request, so that strangers
+    // cannot lock the owner out by using up the limit.
     if lasts && sends.is_err() && is_fresh && request.is_sign_in_of_account() {
         request.issue(draft, false);
     }
@@ -66,9 +67,10 @@ pub(crate) fn request_for(
     Ok(Done::Accepted)
 }
 
-/// Returns whether a request for a code would only repeat the last one that counted towards the limit of
-/// `counted`: that was for the same address, and its mail is still unsent. Codes issued beyond the limit
-/// are ignored: only accounts get them, so they would reveal that one exists.
+/// Returns whether a request for a code would only repeat the last one that counted towards the rate
+/// limit of `counted`: that request was for the same address, and its mail is still unsent. Codes issued
+/// beyond the limit are ignored, because only existing accounts get them, so they would reveal that an
+/// account exists.
 pub fn is_repeat(
     rows: &dyn RowSource,
     counted: (CodePurpose, EmailIndex),
@@ -82,8 +84,9 @@ pub fn is_repeat(
     })
 }
 
-/// Lets a code that a known device has asked for work on other devices too, for ten minutes. That takes
-/// one request from the allowance of strangers, and is left out if they have used it up.
+/// Makes a sign-in code that was requested on a known device (one that has signed in before) valid on
+/// other devices too, for ten minutes. This counts as one request against the rate limit for unknown
+/// devices, and does nothing if that limit is reached.
 pub(crate) fn share_with_other_devices(
     draft: &mut Draft<'_>,
     (mailbox, address): (EmailIndex, EmailIndex),
@@ -97,7 +100,8 @@ pub(crate) fn share_with_other_devices(
     let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
     let counter = counter.map_or_else(|| EmailCode::blank(purpose, mailbox), Arc::unwrap_or_clone);
     draft.put(counter.with_sends(of_mailbox));
-    // The copy has no link to the mail, so wrong guesses by strangers cannot cancel the mail.
+    // This copy of the code does not refer to the mail, so wrong guesses by strangers cannot cancel the
+    // mail.
     let copy = IssuedCode { mac, attempts: 0, expires_at: now.plus(CODE_LIFE_MS), mail: None };
     let earlier = before.iter().flat_map(|row| &row.codes).filter(|code| code.is_live(now));
     let codes = earlier.copied().chain([copy]).collect();

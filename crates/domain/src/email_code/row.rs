@@ -1,4 +1,5 @@
-//! The requests for codes to an e-mail address, its proof, and its code below level 4.
+//! The row that holds an e-mail address's counters of code requests, its proof of verification and,
+//! below feature level 4, its code.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +9,7 @@ use crate::kernel::version::Versioned;
 
 /// How long a code can be used after it was sent.
 pub const CODE_LIFE_MS: i64 = 10 * MINUTE;
-/// How long the proof of an address can be used.
+/// How long the token that proves control of an e-mail address stays valid.
 pub const PROOF_LIFE_MS: i64 = 30 * MINUTE;
 /// Wrong tries after which a code is used up.
 pub const ATTEMPTS_MAX: u32 = 5;
@@ -16,7 +17,7 @@ pub const ATTEMPTS_MAX: u32 = 5;
 pub const RESEND_AFTER_MS: i64 = MINUTE;
 /// The most codes sent to one address within [`SENDS_WITHIN_MS`].
 pub const SENDS_MAX: u32 = 5;
-/// See [`SENDS_MAX`].
+/// The period in which at most [`SENDS_MAX`] codes are sent to one address.
 pub const SENDS_WITHIN_MS: i64 = 60 * MINUTE;
 
 const MINUTE: i64 = 60 * 1000;
@@ -32,7 +33,7 @@ pub enum CodePurpose {
     EmailChange,
     /// [Signing in](crate::sign_in): eight digits. From level 3 on.
     SignIn,
-    /// A withdrawal without a login: eight digits. From level 5 on.
+    /// Withdrawing from a purchase without logging in: eight digits. From feature level 5 on.
     Withdrawal,
     /// Signing in on a device that has done so before: eight digits. From level 7 on.
     SignInAgain,
@@ -42,7 +43,7 @@ impl CodePurpose {
     /// Every purpose whose rows are keyed by the address.
     pub const ALL: [Self; 4] =
         [Self::SignUp, Self::PasswordReset, Self::EmailChange, Self::Withdrawal];
-    /// The purposes whose codes open the account of their address.
+    /// The purposes whose codes give access to the account of their e-mail address.
     pub const OF_ACCESS: [Self; 3] = [Self::PasswordReset, Self::SignIn, Self::SignInAgain];
 }
 
@@ -81,7 +82,7 @@ pub struct EmailCode {
     pub purpose: CodePurpose,
     /// Whose address.
     pub email: EmailIndex,
-    /// The MAC of the code that was sent last, or SHA-256 of the secret.
+    /// The MAC of the code that was sent last or, for a password reset link, the SHA-256 of its secret.
     pub mac: [u8; 32],
     /// Wrong tries of that code.
     pub attempts: u32,

@@ -1,4 +1,5 @@
-//! The commands about codes, and what ends or moves the codes of an address.
+//! The rules for requesting and confirming e-mail codes, and the functions that revoke an address's
+//! codes or move them to a new hash of it.
 
 use std::sync::Arc;
 
@@ -39,7 +40,7 @@ impl Rule for EmailCodeRequest {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        // The other purposes have their own commands.
+        // This command requests codes for these three purposes only. The others have their own commands.
         let is_plain = matches!(
             self.purpose,
             CodePurpose::SignUp | CodePurpose::PasswordReset | CodePurpose::Withdrawal
@@ -92,7 +93,8 @@ pub(crate) fn end_all(draft: &mut Draft<'_>, sent_for: (CodePurpose, EmailIndex)
     life::change(draft, EmailCode::key_of(sent_for), |code| code.expires_at = now);
 }
 
-/// Does the same for the one code with this MAC.
+/// Expires the issued code that has this MAC, purpose and address, and cancels its mail if that is
+/// unsent. Keeps the counters of requests.
 pub(crate) fn end_one(draft: &mut Draft<'_>, sent_for: (CodePurpose, EmailIndex), mac: &[u8; 32]) {
     let now = draft.now();
     life::change(draft, EmailCode::key_of(sent_for), |code| {

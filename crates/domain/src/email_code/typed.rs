@@ -12,11 +12,13 @@ use crate::view::{RowSource, View as _};
 /// The MAC of the code that a user typed, and the keys of the rows that may hold a matching code.
 #[derive(Clone, Copy, Debug)]
 pub struct TypedCode {
-    /// The [`EmailCode`] that counts the requests. It has the code that was requested below level 4.
+    /// The key of the [`EmailCode`] row that counts the requests. That row also holds any code that was
+    /// requested below feature level 4.
     pub(super) counted: EmailCodeKey,
     /// The [`IssuedCodes`] of the address.
     issued: EmailCodeKey,
-    /// The further [`IssuedCodes`] that only a known device may try.
+    /// The key of the additional [`IssuedCodes`] that may be tried only on a device that has signed in
+    /// before.
     own: Option<EmailCodeKey>,
     mac: [u8; 32],
 }
@@ -40,7 +42,8 @@ impl TypedCode {
         Self { counted, issued: EmailCode::key_of((purpose, address)), own: None, mac }
     }
 
-    /// Also checks a sign-in code against those that known devices have asked for.
+    /// Extends the check of a sign-in code to the codes requested on known devices, which are those that
+    /// have signed in before.
     #[must_use]
     pub const fn on_known_device(self) -> Self {
         let own = EmailCode::key_of((CodePurpose::SignInAgain, EmailIndex(self.issued.1)));
@@ -59,7 +62,8 @@ impl TypedCode {
             || issued.any(|row| row.codes.iter().any(|code| code.accepts(&self.mac, now)))
     }
 
-    /// Does the same, reading through the draft.
+    /// Checks whether the entered code matches a valid code of the address, including the changes that
+    /// this decision has made so far.
     pub(crate) fn holds(&self, draft: &Draft<'_>) -> bool {
         self.is_right(&draft.after(), draft.now())
     }

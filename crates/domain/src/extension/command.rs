@@ -19,7 +19,7 @@ pub enum ExtensionTarget {
 /// `POST /v1/admin/orders/{id}/extensions`, `POST /v1/admin/sales/{id}/extensions`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderExtend {
-    /// Which holds.
+    /// The orders whose payment deadline is extended.
     pub target: ExtensionTarget,
     /// How much longer.
     pub more: ExtensionLength,

@@ -1,4 +1,5 @@
-//! Lazy extension: an order picks up the bulk extensions that it has missed.
+//! Lazy extension of payment deadlines: an unpaid order picks up the bulk extensions that it has missed
+//! when it is next accessed.
 
 use super::row::Extension;
 use crate::draft::Draft;
@@ -11,8 +12,8 @@ use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{LiveOrders, Order, Status};
 use crate::view::{RowSource, View as _};
 
-/// The most extensions that one order can have missed: each outage takes at least a second, and
-/// rows are dropped when no order needs them.
+/// The most deadline extensions that one order can have missed. The number is bounded because each
+/// outage lasts at least a second, and extensions are deleted once no order needs them.
 const MISSED_MAX: usize = 1_000;
 
 /// Returns a copy of an unpaid order with the outstanding extensions of its payment deadline
@@ -38,7 +39,8 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
         let order = longer.as_ref().unwrap_or(order);
         if let Some(end) = extension.end_of(order) {
             let mut order = until(order, end, Some(extension.stamp.revision));
-            // The order stays a short hold, and its full payment deadline is extended too.
+            // A reservation with an early deadline (a short hold) keeps that state, so extend its full
+            // payment deadline too.
             order.extra.full_pay_by = order.extra.full_pay_by.map(|at| extension.applied_to(at));
             longer = Some(order);
         }
@@ -62,10 +64,12 @@ pub(crate) fn catch_up(draft: &mut Draft<'_>, id: OrderId) {
         return;
     }
     let mut extensions = missed(draft.base(), &order);
-    // Includes an outage that ends in this log entry.
+    // Add the extensions that this log entry has written, such as that for an outage which has just
+    // ended.
     extensions.extend(draft.written::<Extension>().map(|(_, row)| *row));
     if let Some(longer) = with(&order, &extensions) {
-        // No mail for an outage: that would write to every buyer about a few extra seconds.
+        // Mail the buyer only about extensions by staff. After an outage, every buyer would get a mail
+        // about a few extra seconds.
         let is_by_staff = |it: &Extension| it.sale.is_some() && it.end_of(&order).is_some();
         if longer.pay_by > Some(draft.now()) && extensions.iter().any(is_by_staff) {
             notify_of_change(draft, &order, OrderNotice::Extended);

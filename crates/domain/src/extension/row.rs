@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 use crate::order::row::{Order, Status};
 use crate::stock::row::PoolId;
 
-/// How much longer a hold lasts.
+/// How much longer an unpaid order holds its units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ExtensionLength {
     /// Until this instant, if it would end earlier.
@@ -18,18 +18,19 @@ pub enum ExtensionLength {
     Add(i64),
 }
 
-/// One bulk extension. It applies to the holds that were active when it was granted.
+/// An extension of the payment deadline for many orders. It applies to the orders that were awaiting
+/// payment when it was granted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Extension {
     /// The log entry that granted it.
     pub stamp: Stamp,
-    /// The sale whose holds are extended; `None` for all holds, after an outage.
+    /// The sale whose unpaid orders are extended. `None` means all unpaid orders, after an outage.
     pub sale: Option<SaleId>,
-    /// Holds that had expired by this instant are not extended.
+    /// Orders whose payment deadline had passed by this time are not extended.
     pub since: Millis,
     /// How much longer they last.
     pub more: ExtensionLength,
-    /// It extends no hold beyond this instant.
+    /// The latest payment deadline that this extension may set.
     pub latest: Millis,
 }
 
@@ -50,7 +51,7 @@ impl Extension {
         Some(self.applied_to(pay_by)).filter(|end| pay_by < *end)
     }
 
-    /// Returns a deadline as this extension leaves it, which is never earlier.
+    /// Returns `deadline` after applying this extension. The result is never earlier.
     pub(crate) fn applied_to(&self, deadline: Millis) -> Millis {
         let end = match self.more {
             ExtensionLength::Until(end) => end,
@@ -82,7 +83,7 @@ pub struct ExtensionWalk {
     pub stamp: Stamp,
     /// How many of the sale's variants are finished.
     pub variants_done: u32,
-    /// The ticket and the id of the next order to visit.
+    /// The creation revision and the id of the next order to visit.
     pub next: (Revision, OrderId),
 }
 

@@ -89,7 +89,8 @@ fn extend_order(
     };
     let fits = pay_by < end && end <= draft.now().plus(longest_ms(draft));
     field::require(fits, pointer(more), "out_of_range")?;
-    // An extension also ends a short hold, so the order gets at least its full time to pay.
+    // An extension also ends a reservation's early deadline (its short hold), so the order gets at least
+    // its full time to pay.
     let end = order.extra.full_pay_by.take().map_or(end, |full| full.max(end));
     lazy::store(draft, lazy::until(&order, end, order.extended));
     notify_of_change(draft, &order, OrderNotice::Extended);
@@ -133,7 +134,8 @@ pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
     }
 }
 
-/// Gives unpaid orders back all the time from `since` until now, in which the shop was lost or closed.
+/// Extends the payment deadlines of all unpaid orders by the time from `since` until now, during which
+/// the shop was down or closed.
 pub(crate) fn end_closure(draft: &mut Draft<'_>, since: Millis) {
     let length_ms = draft.now().get().saturating_sub(since.get());
     if length_ms > 0 && lazy::has_holds(draft.base()) {

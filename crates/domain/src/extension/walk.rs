@@ -24,7 +24,8 @@ const FIRST_ORDER: (Revision, OrderId) = (REVISIONS.0, OrderId::new(0));
 /// Updates the first unpaid orders of a sale that this decision has extended, and schedules the rest.
 pub(super) fn start(draft: &mut Draft<'_>, sale: SaleId) {
     let walk = ExtensionWalk { sale, stamp: draft.stamp(), variants_done: 0, next: FIRST_ORDER };
-    // A walk for an earlier extension is replaced, or else finds nothing left to do.
+    // If orders remain, store the position, replacing that of any earlier extension. Otherwise the
+    // batches of an earlier extension will find nothing left to do.
     if let Some(rest) = advance(draft, walk, AT_ONCE_MAX)
         && draft.has(Feature::ExtensionWalks)
     {
@@ -32,7 +33,8 @@ pub(super) fn start(draft: &mut Draft<'_>, sale: SaleId) {
     }
 }
 
-/// Updates the next unpaid orders of a sale, and deletes its walk when none is left.
+/// Applies a sale's extension to its next batch of unpaid orders, and deletes the row that tracks the
+/// progress when none is left.
 pub(crate) fn when_due(draft: &mut Draft<'_>, sale: SaleId) {
     let Some(walk) = draft.get::<ExtensionWalk>(sale) else { return };
     match advance(draft, *walk, STEP_ORDERS_MAX) {

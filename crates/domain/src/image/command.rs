@@ -29,12 +29,13 @@ pub struct ImageAdd {
     pub height: u32,
 }
 
-/// The last step of an upload with `small_of`: adds a picture as the small size of another.
+/// The last step of an upload with the parameter `small_of`: adds the uploaded picture as the small
+/// version of another picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageShrink {
     /// The full-size picture.
     pub id: ImageId,
-    /// The small size.
+    /// The small version of the picture.
     pub small: ImageAdd,
 }
 
@@ -45,7 +46,7 @@ pub struct ImageRemove {
     pub id: ImageId,
 }
 
-/// The leader reports its progress in making the sizes of a picture.
+/// The leader reports its progress in making resized copies of a picture.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageResize {
     /// The picture.
@@ -54,14 +55,14 @@ pub struct ImageResize {
     pub step: ResizeStep,
 }
 
-/// The steps of one attempt to make sizes, in their order.
+/// The steps of one attempt to make the resized copies of a picture, in their order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ResizeStep {
     /// The leader is about to decode the picture. This is refused unless an attempt is due.
     Begin,
-    /// Stores one chunk of a size.
+    /// Stores one chunk of a resized copy.
     Chunk(ImageChunk),
-    /// These sizes are complete, the smallest first. The list is empty if none can be made.
+    /// These resized copies are complete, the smallest first. The list is empty if none can be made.
     Finish(Vec<SizeFile>),
 }
 

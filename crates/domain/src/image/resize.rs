@@ -1,7 +1,7 @@
-//! The steps in which the leader adds the sizes of a picture.
+//! The steps in which the leader adds resized copies of a picture.
 //!
-//! The leader records each attempt before it decodes anything. A picture that crashes the decoder's
-//! process therefore does so twice at most, and is then served as it is.
+//! The leader records each attempt before it decodes anything. So a picture that crashes the decoding
+//! process does so twice at most, and is then served without resizing.
 
 use super::command::{ImageChunkPut, ImageResize, ResizeStep};
 use super::row::{Image, ImageUpload};
@@ -38,7 +38,8 @@ impl Rule for ImageResize {
                 let retry_at = Some(now.plus(RETRY_AFTER_MS));
                 draft.put(ImageSizes { image, attempts, retry_at, files: Vec::new() });
             }
-            // A late chunk would start an upload whose expiry deletes the chunks of a finished size.
+            // Ignore steps outside a running attempt. A late chunk would start a new upload, whose
+            // expiry would delete the chunks of a finished copy.
             (ResizeStep::Chunk(_) | ResizeStep::Finish(_), None) => {}
             (ResizeStep::Chunk(chunk), Some(_)) => {
                 ImageChunkPut { chunk: chunk.clone() }.decide(draft, actor)?;

@@ -65,7 +65,7 @@ pub struct ImageUpload {
     pub image: ImageId,
     /// The number and the size of each chunk that is stored, in order.
     pub chunks: Vec<(u8, u32)>,
-    /// From this instant on, a Tick drops it with its chunks.
+    /// From this time on, the periodic cleanup deletes the upload and its chunks.
     pub expires_at: Millis,
 }
 
@@ -102,9 +102,9 @@ impl fmt::Debug for ChunkBytes {
 indexes! {
     /// Pictures, by the log entry that added them.
     ImagesByTicket(1113, "images_by_ticket", IndexKind::Stored): (Revision, ImageId);
-    /// The products that show a picture, without their variants.
+    /// The products that show a picture. A variant is listed only if it has pictures of its own.
     ProductsByImage(1114, "products_by_image", IndexKind::Stored): (ImageId, ProductId);
-    /// Full-size pictures, by their uploaded small size.
+    /// Finds full-size pictures by the id of their uploaded small version.
     ImagesBySmall(1124, "images_by_small", IndexKind::Stored): (ImageId, ImageId);
 }
 
@@ -147,12 +147,13 @@ impl Row for ImageUpload {
     }
 }
 
-/// Links a picture to a small size that a client has uploaded, which is itself a picture.
+/// Links a picture to a small version of it that a client has uploaded, and that is stored as a picture
+/// of its own.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SmallImage {
     /// The full-size picture.
     pub image: ImageId,
-    /// The small size.
+    /// The small version of the picture.
     pub small: ImageId,
 }
 

@@ -19,8 +19,8 @@ use crate::view::{RowSource, View as _};
 
 /// How long an upload waits for its next chunk: 10 minutes, far longer than any request.
 const UPLOAD_LIFE_MS: i64 = 10 * 60 * 1000;
-/// How many uploads one Tick examines. Uploads are few, and the first ones finish or expire
-/// eventually, so every upload is reached.
+/// How many uploads one cleanup run (`Tick`) examines. Uploads are few, and the first ones eventually
+/// finish or expire, so every upload is reached.
 const UPLOADS_EXAMINED_MAX: usize = 64;
 const CHUNKS_MAX: usize = IMAGE_BYTES_MAX.div_ceil(CHUNK_BYTES);
 
@@ -74,7 +74,7 @@ impl Rule for ImageAdd {
     }
 }
 
-/// A picture's first small size is never replaced, because caches keep it forever.
+/// Adds a small version to a picture. An existing one is never replaced, because caches keep it forever.
 impl Rule for ImageShrink {
     const SINCE: Level = Feature::SmallPictures.level();
 
@@ -105,8 +105,8 @@ impl Rule for ImageRemove {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let image = *draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
-        // Reading the base is safe, because neither the sweep nor the
-        // catch-up changes where a picture is used.
+        // Reading the state from before this decision is safe, because the timers that ran before the
+        // command never change where a picture is used.
         if is_in_use(draft.base(), self.id) {
             return Err(Refusal::ImageInUse { product: shown_by(draft.base(), self.id) });
         }

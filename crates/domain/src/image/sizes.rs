@@ -1,5 +1,5 @@
-//! The smaller sizes that the leader makes of a picture. The file of a size is stored in chunks like a
-//! picture, but has no picture's row: it is not listed, and is removed with its picture.
+//! The resized copies that the leader makes of a picture. A copy is stored in chunks like a picture, but
+//! has no `Image` row: it is not listed, and is removed with its picture.
 
 use std::ops::Range;
 
@@ -12,17 +12,18 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::{Level, Versioned};
 
-/// The second attempt is for a leader that died for another reason while it worked on the picture.
+/// The most attempts to resize a picture. The second one covers a leader that crashed during the first
+/// for an unrelated reason.
 const ATTEMPTS_MAX: u8 = 2;
-/// Release 0.5.0 made no sizes of a picture with more pixels.
+/// Release 0.5.0 did not resize pictures with more pixels than this.
 const LEVEL_5_PIXELS_MAX: u64 = 32_000_000;
 /// The time between two attempts: 3 minutes, enough for a node that crashed to be back.
 pub const RETRY_AFTER_MS: i64 = 3 * 60 * 1000;
 
-/// What a size is for, from the smallest to the largest.
+/// The size of a picture's resized copy, by its use, from the smallest to the largest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Size {
-    /// The strip below a gallery, and rows of tables.
+    /// For the strip of thumbnails below a gallery, and for table rows.
     Thumbnail,
     /// Phones, lists and mails.
     Small,
@@ -30,7 +31,7 @@ pub enum Size {
     Large,
 }
 
-/// The file of one size.
+/// The file of one resized copy of a picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SizeFile {
     /// Which size it is.
@@ -47,7 +48,7 @@ pub struct SizeFile {
     pub height: u32,
 }
 
-/// The sizes of one picture, from the first attempt to make them.
+/// The resized copies of one picture. The row exists from the first attempt to make them.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageSizes {
     /// The picture.
@@ -56,7 +57,8 @@ pub struct ImageSizes {
     pub attempts: u8,
     /// When the latest attempt counts as failed; `None` once an attempt has finished.
     pub retry_at: Option<Millis>,
-    /// The smallest first. A size is missing if the next larger file is small enough already.
+    /// The resized copies, the smallest first. A size is omitted if the next larger file is already
+    /// small enough.
     pub files: Vec<SizeFile>,
 }
 
@@ -68,8 +70,8 @@ impl SizeFile {
 }
 
 impl ImageSizes {
-    /// Returns whether another attempt to resize `image` may begin now: the attempts are not used up, and a
-    /// retry is due, or release 0.5.0 may have given the picture up for its size.
+    /// Returns whether another attempt to resize `image` may begin now. Attempts must be left, and
+    /// either a retry is due, or release 0.5.0 may have skipped the picture as too large.
     pub fn may_retry(&self, image: &Image, level: Level, now: Millis) -> bool {
         if self.attempts >= ATTEMPTS_MAX {
             return false;
@@ -81,7 +83,8 @@ impl ImageSizes {
         level.has(Feature::Level5Remainders) && self.files.is_empty() && pixels > LEVEL_5_PIXELS_MAX
     }
 
-    /// Returns whether sizes may still be added: an attempt is running, or another one will follow.
+    /// Returns whether resized copies may still be added: an attempt is running, or another one will
+    /// follow.
     pub fn is_pending(&self, now: Millis) -> bool {
         self.retry_at.is_some_and(|at| now < at || self.attempts < ATTEMPTS_MAX)
     }

@@ -21,7 +21,7 @@ pub struct InvitationRedeem {
     pub host: [u8; 32],
     /// Its peer address, for the audit log.
     pub address: String,
-    /// The highest number that a member has, as its id or in its name.
+    /// The highest node number in use by any cluster member, either as its id or in its name.
     pub numbers_used: u64,
 }
 

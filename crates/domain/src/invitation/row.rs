@@ -9,12 +9,12 @@ use crate::kernel::version::Versioned;
 /// How long an invitation lasts: an hour.
 pub const INVITATION_LIFE_MS: i64 = 3_600_000;
 
-/// The invitations. Those that have expired go when the next one is made.
+/// All invitations to join the cluster. Expired ones are removed when the next one is created.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Invitations {
     /// Oldest first.
     pub all: Vec<Invitation>,
-    /// The highest number that a joining host was given.
+    /// The highest node number that was assigned to a joining host.
     pub last_number: u64,
 }
 
@@ -33,7 +33,7 @@ pub struct Invitation {
 /// A host that has used an invitation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct JoiningHost {
-    /// The hash of a secret that only this host has. With it, the host may ask again.
+    /// The hash of a secret that only this host has. It lets the same host redeem the invitation again.
     pub id: [u8; 32],
     /// The number in the name of its node.
     pub number: u64,

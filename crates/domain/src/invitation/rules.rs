@@ -13,7 +13,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// Beyond this many, a new invitation takes the place of the oldest.
+/// The most invitations that are stored. Beyond that, a new one replaces the oldest.
 const INVITATIONS_MAX: usize = 32;
 /// The maximum length of a peer address: a host name and a port.
 const ADDRESS_CHARS_MAX: usize = 260;
@@ -28,7 +28,8 @@ impl Rule for InvitationCreate {
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let now = draft.now();
         let mut row = stored(draft);
-        // A repeated request neither extends an invitation nor frees a used one.
+        // Do nothing if the invitation exists already, so that a repeated request neither extends it nor
+        // makes a used one usable again.
         if row.find(&self.key, now).is_none() {
             row.all.retain(|it| now < it.expires_at);
             if row.all.len() >= INVITATIONS_MAX {

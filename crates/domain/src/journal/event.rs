@@ -197,7 +197,7 @@ pub enum Event {
         sale: SaleId,
         /// What happened to it.
         what: SaleEvent,
-        /// Its phase after the entry.
+        /// The sale's phase after this log entry.
         phase: Phase,
     },
     /// `product.created`, `.updated`, `.status_changed`
@@ -206,7 +206,7 @@ pub enum Event {
         product: ProductId,
         /// What happened to it.
         what: ProductEvent,
-        /// Whether it is discontinued after the entry.
+        /// Whether the product is discontinued after this log entry.
         discontinued: bool,
     },
     /// `settings.changed`
@@ -237,7 +237,7 @@ pub enum Event {
         status: EntryStatus,
         /// The order that it became.
         order: Option<OrderId>,
-        /// Why it ended without one.
+        /// Why the waitlist entry ended without an order.
         reason: Option<EntryEnd>,
     },
     /// `order.address_changed`, `.tracking_changed`, `.return_rejected`, `.return_withdrawn`,
@@ -245,7 +245,7 @@ pub enum Event {
     OrderChanged {
         /// The order.
         order: OrderId,
-        /// Its status after the entry.
+        /// The order's status after this log entry.
         status: Status,
         /// What happened to it.
         what: OrderEvent,
@@ -261,7 +261,7 @@ pub enum Event {
         /// The units that it wants now.
         quantity: u32,
     },
-    /// Like `Payment`, for an event about one refund. From level 5 on.
+    /// A payment event that concerns one particular refund. From feature level 5 on.
     Refund {
         /// The payment.
         payment: PaymentId,
@@ -305,7 +305,7 @@ pub enum OrderEvent {
     UnitsRefunded(Vec<EventLine>),
     /// The order was reinstated as the new order with this id.
     Reinstated(OrderId),
-    /// The first units were exchanged for the second.
+    /// The units of the first line were exchanged for those of the second.
     Exchanged(EventLine, EventLine),
     /// The first shipping day of one of its products changed.
     ShipsFromChanged,
@@ -313,11 +313,12 @@ pub enum OrderEvent {
     Withdrawn(Vec<EventLine>, WithdrawalEffect),
     /// Staff accepted a withdrawal, or rejected it.
     WithdrawalDecided(bool),
-    /// Its parcel changes, and its address was exported for a label.
+    /// The order's parcel changed after its address was exported for a shipping label, so that label may
+    /// be wrong.
     LabelOutdated,
     /// Its total is now this many minor units. From level 5 on.
     TotalChanged(i64),
-    /// Its arrival was reported, and its status stays as it is. From level 5 on.
+    /// The order's arrival was reported, without changing its status. From feature level 5 on.
     DeliveryReported,
     /// The customer asked staff to cancel it while it is being packed. From level 6 on.
     CancellationRequested,
@@ -362,7 +363,8 @@ pub enum PaymentEvent {
     Confirming,
     /// Declined; the buyer may try again.
     Declined,
-    /// The order is paid. The amount leaves out part payments, which were announced as `Received`.
+    /// The order is paid. The amount excludes earlier partial payments, which had their own `Received`
+    /// events.
     Paid,
     /// Declined for good.
     Failed,
@@ -382,11 +384,13 @@ pub enum PaymentEvent {
     DisputeClosed,
     /// Staff closed a review; the code says what it was for.
     Reviewed,
-    /// Money arrived that pays no order: it is late, a part or a surplus. From level 5 on.
+    /// Money arrived that does not complete an order's payment: it came too late, or is a partial
+    /// payment or an overpayment. From feature level 5 on.
     Received,
     /// Staff reversed a transfer. From level 5 on.
     TransferReversed,
-    /// A refund has another amount now; 0 means that it is gone. From level 5 on.
+    /// The amount of a refund changed. An amount of 0 means that the refund no longer exists. From
+    /// feature level 5 on.
     RefundChanged,
 }
 
@@ -397,7 +401,7 @@ pub enum SaleEvent {
     Created,
     /// Changed by staff.
     Updated,
-    /// `opens_at` came.
+    /// The sale reached its opening time, `opens_at`.
     Opened,
     /// Paused by staff.
     Paused,

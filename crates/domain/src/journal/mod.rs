@@ -1,8 +1,8 @@
-//! The journal: the ledger entries, events and receipt of each decision, in log order.
+//! The journal: the stock movements, events and idempotency receipt of each decision, in log order.
 //!
-//! One row per deciding log entry holds the units that moved, the events to publish and the receipt
-//! of the request. Rows are appended. Receipts and events are dropped when their retention ends,
-//! and movements stay until they are archived, because they explain every balance (S2).
+//! Each log entry that decides something appends one row, with the units that moved, the events to
+//! publish and the receipt of the request. Receipts and events are dropped when their retention ends.
+//! Movements stay until they are archived, because they explain every stock balance (invariant S2).
 
 pub mod event;
 pub mod receipt;

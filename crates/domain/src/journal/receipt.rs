@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::value::Millis;
 
-/// SHA-256 of (principal, command name, key), made by the node that took the request. Users
-/// never see each other's receipts.
+/// The SHA-256 of the caller, the command's name and the idempotency key, computed by the node that
+/// received the request. It includes the caller, so users never see each other's receipts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ReceiptScope(pub [u8; 32]);
 
@@ -25,11 +25,12 @@ impl ReceiptScope {
 pub struct ReceiptKey {
     /// Identifies the caller, the command and the idempotency key.
     pub scope: ReceiptScope,
-    /// Keyed hash of the client's request; never of the command, whose ids differ on a retry.
+    /// A keyed hash of the client's request. The command is not hashed, because the ids generated for it
+    /// differ on a retry.
     pub fingerprint: [u8; 32],
 }
 
-/// An outcome as it was encoded once, for the receipt and for the reply.
+/// An encoded outcome. It is encoded only once, for both the receipt and the reply.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct OutcomeBytes(#[serde(with = "serde_bytes")] pub Vec<u8>);
 

@@ -12,7 +12,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// Changes nothing. Its outcome is the response, so its receipt keeps that for a retry.
+/// A command that only stores a response. The response is its outcome, so its idempotency receipt keeps
+/// the response for a retry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ResponseStore {
     /// The response, encrypted with a key that needs the client's idempotency key.

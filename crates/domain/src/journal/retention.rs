@@ -63,8 +63,9 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
     left == 0
 }
 
-/// The retention cutoffs at one instant. A row without a receipt waits as long as if it had one;
-/// otherwise every decision without a receipt would need a Tick to move the mark.
+/// The retention cutoffs for receipts and events at one instant. A journal row without a receipt is
+/// treated as if it had one; otherwise each such row would need its own `Tick` command to advance the
+/// retention mark.
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,

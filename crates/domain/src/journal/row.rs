@@ -1,4 +1,4 @@
-//! The row of one deciding log entry.
+//! The journal row, which records what one log entry decided.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,8 @@ use crate::waitlist::row::EntryStatus;
 pub struct Journal {
     /// The log entry.
     pub stamp: Stamp,
-    /// The sender, or the node if only timers and promotion acted.
+    /// The sender of the command, or the node if the only changes came from timers and from serving
+    /// waitlists.
     pub actor: Actor,
     /// The outcome, if the request had an idempotency key, until its retention ends.
     pub receipt: Option<Receipt>,
@@ -27,8 +28,8 @@ pub struct Journal {
     pub movements: Vec<LedgerEntry>,
     /// The events, in order, until their retention ends. An event's offset is its position here.
     pub events: Vec<Event>,
-    /// Offsets of the events that timers and promotion caused in another actor's log entry,
-    /// ascending. Level 1 does not record them.
+    /// The offsets, in ascending order, of the events that timers and waitlist promotions caused during
+    /// another actor's command. Feature level 1 does not record them.
     pub node_events: Vec<u16>,
 }
 
@@ -41,9 +42,10 @@ pub struct LedgerEntry {
     pub movement: Movement,
     /// The order that caused it, if one did.
     pub order: Option<OrderId>,
-    /// The other pool of a transfer.
+    /// The other pool, if the units moved between two pools.
     pub peer: Option<PoolId>,
-    /// Whether the node caused it, through a timer or promotion, rather than the sender.
+    /// Whether a timer or a waitlist promotion caused the movement, rather than the sender of the
+    /// command.
     pub by_node: bool,
     /// What staff wrote about it.
     pub note: Option<String>,
@@ -69,7 +71,7 @@ pub struct LedgerRow {
     pub movement: Movement,
     /// The order that caused it, if one did.
     pub order: Option<OrderId>,
-    /// The other pool of a transfer.
+    /// The other pool, if the units moved between two pools.
     pub peer: Option<PoolId>,
     /// Who caused it.
     pub actor: Actor,
@@ -87,7 +89,8 @@ impl Journal {
 
     /// Returns who caused the event at `offset`.
     pub fn actor_of(&self, offset: u16) -> Actor {
-        // Promotions are recognised by the kind of event, so this also works at level 1.
+        // Waitlist promotions are recognised by the kind of event, so this also works at feature level
+        // 1, which does not record `node_events`.
         let is_promotion = matches!(
             self.events.get(usize::from(offset)),
             Some(
@@ -119,10 +122,10 @@ impl Journal {
 }
 
 indexes! {
-    /// Entries that moved units of a pool.
+    /// The log entries that moved units of a pool.
     LedgerByPool(1070, "ledger_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision);
-    /// Receipts, by the first half of their scope.
+    /// Idempotency receipts, by the first half of their `ReceiptScope` hash.
     ReceiptsByScope(1071, "receipts_by_scope", IndexKind::Live): (u128, Revision);
 }
 
@@ -152,9 +155,9 @@ impl Row for Journal {
 /// How far retention has progressed through the journal; one row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Retention {
-    /// Receipts of this and earlier entries are gone.
+    /// The receipts of all log entries up to this revision have been removed.
     pub receipts: Revision,
-    /// Events of this and earlier entries are gone.
+    /// The events of all log entries up to this revision have been removed.
     pub events: Revision,
     /// Version and stamps.
     pub row: RowStamp,

@@ -92,7 +92,7 @@ permissions! {
     2 AuthPublic = "auth:public": _,
     /// Callbacks from payment providers, which only signal a change: tokens are ignored.
     20 ProviderCallback = "provider:callback": _,
-    /// The caller's own rows.
+    /// Access to the caller's own data.
     3 Own = "self:*": _,
     /// Staff: all orders, without addresses.
     4 OrdersRead = "orders:read": Role::Support | Role::Operator | Role::Admin,
@@ -110,7 +110,7 @@ permissions! {
     7 SalesWrite = "sales:write": Role::Operator | Role::Admin,
     /// Staff: stock and its ledger.
     8 StockAdjust = "stock:adjust": Role::Operator | Role::Admin,
-    /// Staff: numbered events.
+    /// Staff: reading the event feed.
     9 EventsRead = "events:read": Role::Operator | Role::Admin,
     /// Staff: status and members of the cluster, state hashes, and which node answered.
     10 ClusterRead = "cluster:read": Role::Operator | Role::Admin,
@@ -122,7 +122,7 @@ permissions! {
     13 KeysRotate = "keys:rotate": Role::Admin,
     /// Admins: roles, and blocking users.
     14 UsersManage = "users:manage": Role::Admin,
-    /// Admins: tokens for a shop's own customers.
+    /// Admins: issuing access tokens for customers whom the seller's own system has authenticated.
     15 TokensIssue = "tokens:issue": Role::Admin,
     /// Staff: personal data, one object at a time and with a reason.
     16 PiiReveal = "pii:reveal": Role::Support | Role::Operator | Role::Admin,

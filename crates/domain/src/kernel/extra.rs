@@ -10,7 +10,7 @@ use super::version::Level;
 
 /// Metadata generated from a declaration of optional fields.
 pub(crate) trait OptionalFields {
-    /// For each field, the feature that it is marked with.
+    /// For each field, the feature that its `#[since]` attribute names, if any.
     const FEATURES: &'static [Option<Feature>];
 
     /// Returns, for each field, whether it differs from its default.

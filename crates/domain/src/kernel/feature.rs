@@ -55,7 +55,8 @@ features! {
     ProviderReports,
     /// Buyers are mailed about changes to an order, and waiting in the queue costs a mail no retries.
     OrderNotices,
-    /// Events that timers and waitlists cause during a user's command are attributed to the node.
+    /// Events that timers and waitlists cause during a user's command are attributed to the node instead
+    /// of the user.
     NodeEvents,
     /// A restored shop is closed as a whole, and the command that closes it runs no timers.
     ClosedAfterRestore,
@@ -68,11 +69,11 @@ features! {
     SaleCorrections,
     /// Notices, messages, and calling off a sale.
     Mailings,
-    /// A waitlist entry keeps its place when the obstacle is temporary, and an entry above the
-    /// limit is served up to the limit. Buyers can lower an entry's quantity.
+    /// A waitlist entry keeps its place if it cannot be served for a temporary reason, and an entry
+    /// above the limit per customer is served up to that limit. Buyers can lower an entry's quantity.
     KeptPlaces,
-    /// In a draw, available units are held back once for an entry that wants more than is
-    /// available.
+    /// If a draw's available units are too few for any of its entries, they are held back from other
+    /// buyers, once.
     WaitingUnits,
     /// In a draw, a use of an access code stays reserved for the account that took it. A canceled
     /// order returns its use, and staff can withdraw codes.
@@ -87,7 +88,7 @@ features! {
     ReturnsAndExchanges,
     /// An order keeps the return window that its buyer was promised.
     KeptReturnWindow,
-    /// A customer's receipt shows the seller as of the time of the order.
+    /// A customer's receipt shows the seller's details as they were when the order was placed.
     KeptSeller,
     /// A shipped order without a parcel reaches a final status.
     TimersWithoutParcel,
@@ -103,9 +104,10 @@ features! {
     ExactTax,
     /// Revenue is summed by time.
     Revenue,
-    /// Staff reveal the customers of a page of orders at once, and the console offers the courier's file.
+    /// Staff can reveal the customers' personal data for a whole page of orders at once, and the console
+    /// offers an address file for the courier.
     OrderListReveals,
-    /// A client can upload a small size of a picture.
+    /// A client can upload a small version of a picture.
     SmallPictures,
     /// Staff sort the variants of a product.
     VariantOrder,
@@ -119,7 +121,7 @@ features! {
     /// The cluster stores the payment providers and the mail relay. Admins get a mail when one of
     /// them changes, or the payment instructions do.
     Connections,
-    /// A new host joins with a token.
+    /// A new host can join the cluster with an invitation token.
     Invitations,
     /// The cluster orders and stores its own certificate.
     Acme,
@@ -129,21 +131,25 @@ features! {
         /// Call-offs, messages, refunds and erasures use each line's fulfilment state instead of
         /// the order's status, and a return is received line by line.
         LinesApart,
-        /// Transfers are reminded of, and recorded when they are late or for another amount. Failed
-        /// refunds are mailed about, and retried for a whole sale.
+        /// Buyers are reminded of an outstanding bank transfer, and staff can record one that is late or
+        /// for another amount. Buyers are mailed about failed refunds, which can be retried for a whole
+        /// sale.
         Transfers,
-        /// Exports for a courier are remembered, and an order whose label is out of date is listed.
+        /// Exports of addresses for a courier are recorded, and an order whose shipping label is out of
+        /// date is listed for staff.
         Labels,
-        /// Transactions are stored, an order keeps its tax country, and a message can be stopped.
+        /// Money transactions are stored, an order records its tax country, and staff can stop a bulk
+        /// message.
         Records,
-        /// Buyers withdraw from the contract.
+        /// Buyers can declare their legal withdrawal from a purchase.
         Withdrawals,
-    /// A staff command counts against a draw unless it is known to be harmless. Notices follow from what
-    /// buyers were shown, and no edit ends their places.
+    /// A staff command is recorded as an intervention in a draw unless it is known to be harmless.
+    /// Buyers are notified of changes to the terms that they were shown, and no edit ends their waitlist
+    /// entries.
     Acts,
     /// Orders can be paid in the seller's other shop.
     OtherShop,
-    /// The profile has languages and a look, and an account can change its language.
+    /// The shop's profile has languages and appearance settings, and an account can change its language.
     Storefront,
     ;
     FIFTH:
@@ -153,44 +159,46 @@ features! {
     BackupBucket,
     /// A restore records whether its result is the real shop or a copy.
     RestorePurpose,
-    /// The leader makes smaller sizes of every picture.
+    /// The leader makes smaller copies of every picture.
     PictureSizes,
     /// A variant can have its own pictures.
     VariantImages,
-    /// The mails that a buyer's own acts cause are limited per day.
+    /// The mails that a buyer's own actions trigger are limited per day.
     MailCap,
-    /// The shop has a list of names, each with its own certificate.
+    /// The shop has a list of domain names, each with its own certificate.
     Names,
     /// An invitation can be revoked.
     RevokedInvitations,
-    /// Every report of the other shop is compared with the order here, and a mismatch opens a review. A
-    /// bank transfer there holds its units, and a free order needs no link.
+    /// Every report from the seller's other shop is compared with the local order, and a mismatch opens
+    /// a staff review. An order that awaits a bank transfer there keeps its units, and a free order
+    /// needs no payment link.
     ComparedStates,
-    /// The bank transfers of an order add up, and staff can reverse one or waive the rest.
+    /// The bank transfers for an order are added up, and staff can reverse one or waive the amount that
+    /// is still missing.
     Balances,
     /// A command about an order can name the version that its sender saw.
     OrderVersions,
-    /// The period for a withdrawal is counted in whole days. A withdrawal can come with a mailed code or
-    /// through staff, and a repeated one is not acknowledged again.
+    /// The period for withdrawing from a purchase is counted in whole days. Buyers can withdraw with a
+    /// mailed code or through staff, and a repeated withdrawal is not acknowledged again.
     LegalPeriods,
-    /// An order that staff place for one variant counts as an act in the draws of all variants.
+    /// An order that staff place for one variant counts as an intervention in the draws of all variants.
     WholeSaleActs,
     /// Transactions are summed by country and tax rate.
     TaxSums,
-    /// Admins get a daily mail about what is waiting.
+    /// Admins get a daily mail about the work that is waiting for staff.
     DailyMail,
     /// Staff search recent orders by name, phone number, tracking number or reference.
     OrderSearch,
     /// Events explain every change of an order's money and total, and name the refund that they are about.
     CompleteEvents,
-    /// A delivery can be reported after a timer has assumed it.
+    /// A delivery can still be reported after a timer has marked the order as delivered.
     LateDeliveries,
     /// An order can begin as a reservation, which binds its buyer only once they commit to it. The profile
     /// has a delivery time.
     Reservations,
     /// The response to a request can be stored under its idempotency key.
     StoredResponses,
-    /// Buyers book a mail before a sale opens, and stay signed in until then.
+    /// Buyers can book a reminder mail for a sale's opening, and stay signed in until then.
     Reminders,
     /// Products are found by their SKU, and transactions by the revision that recorded them.
     IntegrationFilters,
@@ -199,24 +207,28 @@ features! {
     /// New hosts get the setting `storage.repair`, and the audit log names members that were removed
     /// for a repair.
     SelfRepair,
-    /// The bucket holds the log and the claims of histories, and a shop that is behind it closes.
+    /// The backup bucket holds the log, and claim files that name the cluster's current history. A shop
+    /// whose data is older than the bucket's closes.
     BucketHistory,
-    /// Timers stand still while the shop is closed, and a restore records the point that it reached.
+    /// Timers do not run while the shop is closed after a restore, and a restore records the point in
+    /// the log that it reached.
     Reopening,
     /// The cluster records that a copy of the master key was checked.
     KeyCopy,
-    /// A reservation can be a short hold, and blocking a buyer ends their reservations.
+    /// A reservation can have an early deadline (a short hold), and blocking a buyer ends their
+    /// reservations.
     ShortHolds,
     /// An order can be marked as being packed. Its buyer can then only request a cancellation.
     Packing,
-    /// An order keeps when it became binding, and when it was shipped, delivered and readdressed. A
-    /// delivery can be dated back, and an undeliverable parcel can get a new address.
+    /// An order records when it became binding, and when it was shipped, delivered and given a new
+    /// address. A delivery can be backdated, and an undeliverable parcel can get a new address.
     OrderTimes,
-    /// A mail about an order keeps a copy of it, and waits for the earlier mails about that order.
-    /// Replaced legal texts are kept.
+    /// A mail about an order keeps a copy of the order, and waits for the earlier mails about it. The
+    /// shop keeps old versions of its legal texts.
     MailFacts,
-    /// No transfer is recorded for a free order, `settlements` has the events of release 0.4.0, and a
-    /// refund can stand for its surplus. Changes of country move a deposit only a few times.
+    /// Bank transfers are refused for free orders. The `settlements` route publishes the same events as
+    /// in release 0.4.0, and a staff refund of an overpayment recorded there adds no second debt.
+    /// Changes of country move partial payments to another tax country only a few times.
     CheckedTransfers,
     /// Erasing a customer removes the references of their bank transfers.
     ErasedReferences,
@@ -224,16 +236,18 @@ features! {
     WholeSaleStock,
     /// The profile can require a phone number in addresses.
     RequiredPhone,
-    /// A payment that is under way at the deadline gets a grace period, an authorised one in the other shop
-    /// keeps its units, and a buyer gets back the time that they waited for a link.
+    /// A payment that is in progress at the deadline gets a grace period, and an order whose payment is
+    /// authorised in the other shop keeps its units. The time that a buyer waits for a payment link is
+    /// added to their deadline.
     PaymentGrace,
-    /// An incident can quote the provider, a missing webhook is recorded, and Stripe can offer other
-    /// methods than cards.
+    /// An incident at a payment provider can include the provider's own explanation, a missing webhook
+    /// is recorded, and Stripe can offer payment methods other than cards.
     ProviderSetup,
-    /// A sale can be a draft, bring in new units and have its own first day of shipping. It keeps the
-    /// warnings about it from when it was created.
+    /// A sale can be a draft, add new stock when it is created, and have its own first day of shipping.
+    /// It keeps the warnings that were raised at its creation.
     NextDrop,
-    /// Entrants who were not drawn, buyers who join a waitlist and holders of a reminder get more news.
+    /// More mails go to entrants who did not win a draw, buyers who join a waitlist, and buyers who have
+    /// booked a reminder.
     LineNews,
     /// The profile says where to pick up items that are not shipped.
     PickUp,
@@ -241,47 +255,56 @@ features! {
     ExtensionWalks,
     ;
     SEVENTH:
-    /// The log in the bucket says who wrote it, so only one of two clones carries on. A copy for a
-    /// rehearsal has an id of its own there.
+    /// The log in the backup bucket records who wrote it, so that only one of two running copies of a
+    /// cluster continues. A copy for a rehearsal has its own id in the bucket.
     BucketFencing,
-    /// A reopening keeps its progress in the log, and records each refund before it is made.
+    /// Reopening a restored shop stores its progress in the log, and records each refund before making
+    /// it.
     ReopeningProgress,
     /// The wait for a payment link to close counts from the first attempt to close it.
     LinkCloseWait,
-    /// A buyer cannot cancel an order that is being packed, and an export marks exactly its orders.
+    /// A buyer cannot cancel an order that is being packed, and an export for shipping labels marks
+    /// exactly the orders that it contains.
     ExactPacking,
-    /// A change of an account ends its links, codes and mails, and a new API key is mailed about.
+    /// Changing an account invalidates its reset links and codes and cancels its pending mails. The
+    /// owner of a new API key gets a mail about it.
     AccountEndings,
     /// Free texts about a buyer are sealed under their key, and erasing the buyer clears the earlier ones.
     SealedTexts,
-    /// A known device has its own allowance of sign-in codes and tries.
+    /// Devices that have signed in before have separate limits on sign-in codes and attempts.
     DeviceCodes,
-    /// The mailbox of a blocked account cannot order, and that of a lost account counts at once.
+    /// Blocking an account also stops orders from other spellings of its e-mail address. When a lost
+    /// order is entered again together with its account, the limit for that address applies at once.
     BlockedMailboxes,
-    /// After three turns in a line that ended unpaid, further turns are short and silent.
+    /// Once a customer has left three orders from one waitlist unpaid, their further orders from it get
+    /// an early deadline and no mail.
     UnpaidTurns,
-    /// A lost order that was entered for the wrong buyer leaves them their place in line.
+    /// If staff re-enter an order that a restore has lost, but for the wrong buyer, that buyer keeps
+    /// their place on the waitlist.
     ReenteredPlaces,
     /// The lines of a bank statement can be recorded, each at most once.
     Statements,
     /// An order has a private note for staff, counts its packing slips, and is flagged if it is postponed
     /// while it is being packed.
     OrderDesk,
-    /// A payment keeps all its disputes, and knows which are inquiries. A buyer who returns before paying has
-    /// used no attempt.
+    /// A payment keeps all its disputes, and records which are only inquiries. A payment attempt that
+    /// the buyer abandons before authorising it does not count towards the limit on attempts.
     WalletTerms,
-    /// A buyer can ask to hear of a product's next sale, and a new sale is warned about if it forgets a pre-order.
+    /// A buyer can ask to be told of a product's next sale. Staff are warned if a new sale has no first
+    /// day of shipping, although that of the previous sale is still ahead.
     NextDropRequests,
     /// Reinstating and exchanging can take units from another sale of the product.
     OtherSaleUnits,
     /// A sale can have its own pick-up instructions, and an order keeps those that its buyer saw.
     KeptPickUps,
-    /// A new first day of shipping is told to a waitlist in the same mail as the other terms of that edit.
+    /// If one edit changes the first day of shipping and other terms, the waitlist gets a single mail
+    /// about all of them.
     JoinedNotices,
-    /// A new sale can price single variants, and a discarded draft also takes back units that it got later.
+    /// A new sale can set prices for individual variants. Discarding a draft sale also removes the units
+    /// that were added after its creation.
     RepeatedDrops,
-    /// A refund can stand for a surplus from before level 6, and a picture that release 0.5.0 found too large
-    /// gets its sizes.
+    /// A staff refund of an overpayment from before feature level 6 adds no second debt, and pictures
+    /// that release 0.5.0 found too large are resized.
     Level5Remainders,
     ;
     KNOWN:

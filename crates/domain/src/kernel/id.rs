@@ -143,7 +143,8 @@ ids! {
     EffectId = "eff_";
     /// An order.
     OrderId = "ord_";
-    /// The one payment of an order. Its bits are the order's, so neither needs an index.
+    /// The only payment of an order. Its id has the same bits as the order's, so either can be found
+    /// from the other without an index.
     PaymentId = "pay_";
     /// A refund of a payment.
     RefundId = "rfd_";

@@ -2,15 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A keyed hash of a mailbox, a claim or an access code, under a key that never rotates.
+/// A keyed hash of an e-mail address (the same for all its spellings), of a token's identity claim, or
+/// of an access code. Its key is never rotated.
 pub type Digest = [u8; 16];
 
-/// Which identities count as one person. An account always counts as one.
+/// Which accounts count as the same person for a sale's limit per customer. The limit always applies to
+/// each account too.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct LimitBy {
-    /// All spellings of one e-mail address.
+    /// Accounts with different spellings of the same e-mail address count as one person.
     pub mailbox: bool,
-    /// The identity claim in a token that the shop issued.
+    /// Accounts with the same identity claim, in a token that the shop issued, count as one person.
     pub claim: bool,
 }
 

@@ -12,8 +12,8 @@ use super::id::{
 };
 use super::value::{Millis, Revision};
 
-/// The maximum width of a key. The widest key in use holds a word of a product's name (22 bytes),
-/// the product's ticket (8) and its id (16).
+/// The maximum width of a key in bytes. The widest key in use holds a word of a product's name (22
+/// bytes), the product's creation revision (8) and its id (16).
 pub const KEY_BYTES_MAX: usize = 47;
 
 /// A key or a key prefix, stored without an allocation.

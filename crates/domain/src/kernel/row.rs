@@ -92,7 +92,7 @@ pub enum IndexKind {
     /// On disk, many keys per record. Among keys that share their first `term_bytes`, a new key
     /// always sorts last, because the revision comes next. Removing a key rewrites its record.
     Appended {
-        /// Bytes before the revision.
+        /// The number of key bytes before the revision.
         term_bytes: usize,
     },
     /// In memory, rebuilt at startup. For rows that stay in the index only briefly.

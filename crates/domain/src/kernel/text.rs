@@ -2,15 +2,15 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Begins a sealed text where it is stored. No valid text has a control character, so the stored form is a
-/// string as before feature level 7.
+/// The first character of an encrypted text in storage. No valid text contains a control character, so
+/// encrypted and plain texts can both be stored as a string, as before feature level 7.
 const SEALED_MARK: char = '\u{1}';
 
-/// What staff write about a buyer, such as the reference of a transfer or the reason for a refund. It may
-/// hold a name, so erasing the buyer must make it unreadable.
+/// Free text that staff write about a buyer, such as the reference of a transfer or the reason for a
+/// refund. It may contain a name, so erasing the buyer must make it unreadable.
 ///
-/// From feature level 7 on, the rules take it only sealed under the buyer's key. Equal texts about one
-/// buyer have equal ciphertexts, so the rules can still find a repeated reference.
+/// From feature level 7 on, the rules accept it only encrypted under the buyer's key. Equal texts about
+/// one buyer have equal ciphertexts, so the rules can still detect a repeated reference.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BuyerText {
     /// As it was typed: in a request, in a response, or stored below level 7.
@@ -28,7 +28,8 @@ impl BuyerText {
         }
     }
 
-    /// Returns the stored form, which also serves as the name of a capture.
+    /// Returns the text as it is stored. For a bank reference, this is also the name of the payment's
+    /// capture.
     pub(crate) fn to_stored(&self) -> String {
         match self {
             Self::Plain(text) => text.clone(),

@@ -181,37 +181,37 @@ pub const WAITLIST_ENTRIES_MAX: usize = 20;
 pub const ADDRESSES_MAX: usize = 20;
 /// The most webhooks in a cluster. Each may hold a connection and a page of events on the leader.
 pub const WEBHOOKS_MAX: usize = 32;
-/// Webhook URLs.
+/// The most characters in a webhook URL.
 pub const WEBHOOK_URL_CHARS_MAX: usize = 1000;
-/// Product names.
+/// The most characters in a product's name.
 pub const NAME_CHARS_MAX: usize = 100;
-/// Product descriptions.
+/// The most characters in a product's description.
 pub const DESCRIPTION_CHARS_MAX: usize = 5000;
-/// Stock keeping units.
+/// The most characters in a stock keeping unit (SKU).
 pub const SKU_CHARS_MAX: usize = 64;
 /// The most variants of one product or sale.
 pub const VARIANTS_MAX: usize = 100;
 /// The most options of one variant, such as size and colour.
 pub const OPTIONS_MAX: usize = 3;
-/// Names and values of options.
+/// The most characters in the name or the value of a variant's option.
 pub const OPTION_CHARS_MAX: usize = 50;
 /// The most pictures of one product.
 pub const IMAGES_MAX: usize = 8;
-/// Alternative text of a picture.
+/// The most characters in a picture's alternative text.
 pub const ALT_CHARS_MAX: usize = 200;
 /// The highest tax rate: 100 %.
 pub const TAX_BASIS_POINTS_MAX: u16 = 10_000;
-/// Image URLs.
+/// The most characters in an image URL.
 pub const IMAGE_URL_CHARS_MAX: usize = 500;
-/// Sale titles.
+/// The most characters in a sale's title.
 pub const TITLE_CHARS_MAX: usize = 100;
-/// Notes in the ledger.
+/// The most characters in a note in the stock ledger.
 pub const NOTE_CHARS_MAX: usize = 200;
-/// Tracking numbers.
+/// The most characters in a tracking number.
 pub const TRACKING_CHARS_MAX: usize = 64;
 /// Characters of a carrier's name.
 pub const CARRIER_CHARS_MAX: usize = 64;
-/// Sealed values, in bytes.
+/// The maximum size of an encrypted value, in bytes.
 pub const SEALED_BYTES_MAX: usize = 2048;
 
 /// Trims the text and normalises it to NFC; `None` unless [`is_text`] accepts the result.

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct MasterCheck {
     /// Its number.
     pub number: u32,
-    /// Its check value.
+    /// A MAC made with this version of the key, which shows whether two nodes have the same key.
     pub check: [u8; 32],
 }
 
@@ -28,7 +28,8 @@ pub struct KeyringCreate {
     pub keys: Vec<ClusterKey>,
 }
 
-/// Reports all versions that a node has in its file. New ones become known.
+/// Reports all master key versions that a node has in its key file. Versions that are new to the keyring
+/// are added as `Known`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MasterVersionAdd {
     /// The node.
@@ -68,7 +69,8 @@ pub struct ClusterKeyAdd {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterKeysStep;
 
-/// Moves users to newer keys. Proposed by the leader.
+/// Re-encrypts users' data keys and rehashes their e-mail addresses with the current keys. Proposed by
+/// the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UsersRekey {
     /// The users.
@@ -99,7 +101,8 @@ impl Versioned for MasterVersionAdd {}
 impl Versioned for MasterVersionActivate {}
 impl Versioned for MasterVersionRetire {}
 
-/// `POST /v1/admin/key-copy-checks`. The node that took the request has compared the copy.
+/// `POST /v1/admin/key-copy-checks`: records that a copy of the master key is correct. The node that
+/// received the request has already compared it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyCopyConfirm {
     /// The master key version that the checked copy contains.

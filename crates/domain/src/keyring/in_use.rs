@@ -8,7 +8,7 @@ use crate::kernel::id::{EffectId, UserId};
 use crate::user::row::UsersByMaster;
 use crate::view::{RowSource, View as _};
 
-/// Queued effects that are read at a time.
+/// How many outbox entries are read at a time.
 const STEP_ROWS: usize = 256;
 
 /// Returns the master key versions that are still needed, sorted by number: the active one, and

@@ -15,9 +15,9 @@ pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
 /// What a version of the master key is used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MasterState {
-    /// Verifies and decrypts.
+    /// The version is used only to verify and decrypt.
     Known,
-    /// Signs and seals as well. Exactly one version does.
+    /// The version also signs and encrypts new values. Exactly one version is active.
     Active,
     /// No row needs it, and no token that it signed is accepted.
     Retired,
@@ -39,7 +39,7 @@ impl MasterState {
 pub struct MasterVersion {
     /// Its number in the key files.
     pub number: u32,
-    /// A MAC under this version: the same on all nodes with the same key.
+    /// A MAC made with this version of the key. It is the same on all nodes that have the same key.
     pub check: [u8; 32],
     /// What it is used for.
     pub state: MasterState,
@@ -70,8 +70,8 @@ pub enum Purpose {
     EmailIndex,
     /// Seals the reasons that staff give. Audit entries never change, so this key is never rotated.
     AuditReason,
-    /// Seals the secrets of webhooks and connections, and what ACME needs. Those secrets are
-    /// replaced, not this key.
+    /// Encrypts the secrets of webhooks and external services, and the keys that ACME needs. This key is
+    /// never rotated; those secrets are replaced instead.
     WebhookSecret,
 }
 
@@ -113,7 +113,8 @@ impl Purpose {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),
             Self::RefreshToken => Some(session_ms),
             Self::EmailCode => Some(code_ms),
-            // E-mail proofs are also looked up by this hash, so keep the key for their lifetime too.
+            // Proofs that an e-mail address was verified are also looked up by the address's hash, so
+            // keep the key for their lifetime too.
             Self::EmailIndex => Some(code_ms.saturating_add(PROOF_LIFE_MS)),
             Self::RequestFingerprint | Self::AuditReason | Self::WebhookSecret => None,
         }

@@ -1,5 +1,5 @@
-//! Key rotation. A version of the master key is first known, then active, then known again, then
-//! retired.
+//! The rules of key rotation. A master key version starts as `Known`, becomes `Active`, is `Known` again
+//! once it is replaced, and is finally `Retired`.
 
 use super::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyCopyConfirm, KeyringCreate, MasterCheck,

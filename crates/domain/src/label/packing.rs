@@ -9,8 +9,9 @@ use crate::order::statement::WithdrawalEffect;
 use crate::shop::zone::ZoneOffsets;
 use crate::view::{RowSource, View as _};
 
-/// Returns since when a paid, unshipped order is being packed: staff marked it, or exported it for the
-/// courier when it was due. Returns `None` if neither happened since they last removed the mark.
+/// Returns when packing of a paid, unshipped order began: when staff marked it as being packed, or
+/// exported it for the courier once it was due to ship. Returns `None` if neither has happened since
+/// staff last removed that mark.
 pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     if !has_parcel_to_pack(order) || !view.level().has(Feature::Packing) {
         return None;
@@ -19,8 +20,8 @@ pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     order.extra.packed_at.or_else(exported)
 }
 
-/// Returns when an unshipped order was last exported for the courier. The file leaves out orders that
-/// wait for a decision, and from level 6 on such an export does not count for them.
+/// Returns when an unshipped order was last exported for the courier. An export omits orders that are
+/// waiting for a decision by staff, so from feature level 6 on it does not count for them.
 pub(super) fn exported_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     if order.extra.exported_at.is_some() && has_parcel_to_pack(order) {
         return order.extra.exported_at;

@@ -11,27 +11,30 @@ use crate::kernel::version::Versioned;
 use crate::order::row::{Order, Status};
 use crate::stock::row::PoolId;
 
-/// The most filters that are told apart. The oldest beyond them counts as an export of all orders.
+/// The most address exports with different filters that are remembered. Beyond that, the oldest are
+/// merged into one that counts as an export of all orders.
 const SCOPES_MAX: usize = 64;
 
 optional_fields! {
-    /// The paid orders that an export had. Without any field, all of them.
+    /// The filters of an address export, which select paid orders. If no filter is set, the export
+    /// covered all paid orders.
     pub struct LabelScope {
-        /// With a line of this sale.
+        /// Only orders with a line from this sale.
         pub pool: Option<PoolId>,
-        /// With a line of this product.
+        /// Only orders with a line of this product.
         pub product: Option<ProductId>,
-        /// Of this customer.
+        /// Only orders of this customer.
         pub customer: Option<UserId>,
-        /// With this number: its ticket, and its position.
+        /// Only the order with this number, given as the revision that placed it and its position in
+        /// that log entry.
         pub number: Option<(Revision, u16)>,
-        /// With a higher ticket.
+        /// Only orders that were placed after this revision.
         pub ticket_after: Option<Revision>,
-        /// Placed later.
+        /// Only orders that were placed after this time.
         pub placed_after: Option<Millis>,
-        /// Placed earlier.
+        /// Only orders that were placed before this time.
         pub placed_before: Option<Millis>,
-        /// Not a pre-order on this day.
+        /// Only orders that may ship by this day, which excludes later pre-orders.
         pub due_by: Option<Date>,
     }
 }
@@ -52,13 +55,14 @@ impl LabelScope {
     }
 }
 
-/// The one row: the time of the latest export with each set of filters, oldest first.
+/// The time of the latest address export with each set of filters, oldest first. The table has a single
+/// row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Labels(pub Vec<(Millis, LabelScope)>);
 
 impl Labels {
-    /// Returns the times of the exports whose filters an order has matched since it became `Paid`,
-    /// and since staff last unpacked it, newest first. There are none if the order has another
+    /// Returns the times, newest first, of the address exports that covered this order since it became
+    /// `Paid`, and since staff last removed its packing mark. There are none if the order has another
     /// status now, or if this shop sends no parcel for it.
     pub(super) fn matching(&self, order: &Order) -> impl Iterator<Item = Millis> {
         let has_parcel = order.status == Status::Paid && order.has_parcel_here();

@@ -29,9 +29,9 @@ pub(crate) fn is_packed(draft: &Draft<'_>, order: &Order) -> bool {
     packed_at(&draft.after(), order).is_some()
 }
 
-/// Stores in the order since when it is being packed, if it is. Call this when the order begins to
-/// wait for staff, because the next export replaces the record of the last one and leaves the order
-/// out. The caller must write the order.
+/// Copies the time at which packing began into the order, if it is being packed. Call this when the
+/// order starts to wait for a decision by staff: the next address export will omit the order, and
+/// replace the record of the export that included it. The caller must write the order.
 pub(crate) fn keep_mark(draft: &Draft<'_>, order: &mut Order) {
     order.extra.packed_at = packed_at(&draft.after(), order).or(order.extra.packed_at);
 }

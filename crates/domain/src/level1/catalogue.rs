@@ -1,4 +1,5 @@
-//! Products, sales, stock, waitlist entries and wishlist items.
+//! The stored formats of feature level 1 for products, sales, stock, waitlist entries and wishlist
+//! items.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,5 @@
-//! Orders with their commands, payments and stubs, the effects that call providers, and the journal.
+//! The stored formats of feature level 1 for orders and their commands, payments, archived orders, calls
+//! to providers, and the journal.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Outcomes, which receipts store.
+//! The stored format of feature level 1 for outcomes, which idempotency receipts contain.
 
 use std::sync::Arc;
 
@@ -38,7 +38,8 @@ enum OutcomeV1 {
     Refused(Refusal),
 }
 
-/// A variant of a later level goes at the end, with `#[serde(skip)]`.
+/// The format of `Done` at feature level 1. Add variants of later levels at the end, with
+/// `#[serde(skip)]`.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Done")]
 enum DoneV1 {

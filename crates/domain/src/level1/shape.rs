@@ -1,17 +1,17 @@
-//! How a type is encoded in its frozen shape.
+//! Encodes types in their frozen shape: the stored format of feature level 1, which never changes.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A type that has a frozen shape.
+/// A type that can be encoded in the frozen format of feature level 1.
 pub(crate) trait Frozen: Sized {
     fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error>;
 
     fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>;
 }
 
-/// A value that serde writes or reads in its frozen shape.
+/// Wraps a value so that serde writes or reads it in the frozen format of feature level 1.
 pub(super) struct V1<T>(pub(super) T);
 
 impl<T: Frozen> Serialize for V1<&T> {
@@ -66,7 +66,7 @@ impl<T: Frozen> Frozen for Vec<T> {
     }
 }
 
-/// `#[serde(with = "frozen")]`: a field that has a frozen shape itself.
+/// `#[serde(with = "frozen")]`: for a field whose own type has a frozen format for feature level 1.
 pub(super) mod frozen {
     use serde::{Deserializer, Serializer};
 
@@ -128,7 +128,7 @@ pub(super) mod present {
     }
 }
 
-/// Names the frozen shape of each type.
+/// Assigns each type its frozen format for feature level 1.
 macro_rules! shapes {
     ($($name:ident as $shape:ident),*) => {$(
         impl super::shape::Frozen for $name {
@@ -144,7 +144,8 @@ macro_rules! shapes {
 }
 pub(super) use shapes;
 
-/// Gives each type two versions: its frozen shape at level 1, and the type itself from level 2 on.
+/// Gives each type two stored versions: its frozen format at feature level 1, and its current
+/// declaration from level 2 on.
 macro_rules! two_versions {
     ($($name:ident),*) => {$(const _: () = {
         use super::shape::V1;

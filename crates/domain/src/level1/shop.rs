@@ -1,4 +1,4 @@
-//! The shop's own rows: settings, keys, webhooks and reconciliations.
+//! The stored formats of feature level 1 for settings, keys, webhooks and reconciliations.
 
 use serde::{Deserialize, Serialize};
 

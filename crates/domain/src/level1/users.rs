@@ -1,4 +1,4 @@
-//! Users, their addresses, and their credentials.
+//! The stored formats of feature level 1 for users, their addresses and their credentials.
 
 use serde::{Deserialize, Serialize};
 

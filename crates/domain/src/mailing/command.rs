@@ -7,9 +7,9 @@ use crate::kernel::id::MessageId;
 use crate::kernel::version::Versioned;
 use crate::stock::row::PoolId;
 
-/// Characters of a message's subject.
+/// The most characters in a message's subject.
 pub const SUBJECT_CHARS_MAX: usize = 150;
-/// Characters of its text.
+/// The most characters in a message's text.
 pub const TEXT_CHARS_MAX: usize = 10_000;
 
 /// `POST /v1/admin/sales/{id}/messages`, `POST /v1/admin/products/{id}/messages`

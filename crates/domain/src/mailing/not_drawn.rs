@@ -1,8 +1,10 @@
-//! The mail that tells the entrants of a draw who were not drawn their place. From level 6 on.
+//! The mail that tells the entrants who did not win a draw their position in it. From feature level 6
+//! on.
 //!
-//! It may go to a hundred thousand people, and must not use up the relay while winners still need their
-//! sign-in codes. So its mailing starts with the draw, and waits twice: until the draw has given out its
-//! units, and then until the winners have committed, for two hours at most.
+//! It may go to a hundred thousand people, and must not use up the mail server's capacity while winners
+//! still need their sign-in codes. So the mailing starts with the draw, and then waits twice: until the
+//! draw has given out its units, and then until the winners have committed to their orders, for two
+//! hours at most.
 
 use super::row::{Content, Mailing, Stage};
 use crate::draft::Draft;
@@ -55,7 +57,8 @@ pub(super) fn covers(view: &dyn RowSource, pool: PoolId) -> bool {
     whole.is_some_and(|it| view.get::<Mailing>(SERVING.notice_id(it)).is_some())
 }
 
-/// Ends the first wait if the draw has given out its units. Returns whether the mailing may go on.
+/// Records in the mailing that the draw has given out its units, once it has. Returns `false` while the
+/// mailing must still wait for that.
 pub(super) fn end_serving(draft: &Draft<'_>, mailing: &mut Mailing) -> bool {
     if mailing.content == SERVING && !is_serving(&draft.after(), mailing) {
         (mailing.content, mailing.since) = (Content::NotDrawn { is_served: true }, draft.stamp());

@@ -35,8 +35,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in if draft.has(Feature::Acts) { compared(draft) } else { changes(draft) } {
-        // Skip the notice while the shop is on hold: no buyer sees that a restore
-        // withdraws products until the reopening.
+        // Send no availability notice while the shop is closed after a restore. The restore takes
+        // products off sale only until the shop reopens, so no buyer sees that.
         if content == Content::Offer && !ShopMode::of(draft.base()).runs_timers() {
             continue;
         }
@@ -151,7 +151,8 @@ fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
         }
         let has_new_day = found.contains(&(Content::ShipsFrom, pool));
         if has_new_day && !details.is_empty() && draft.has(Feature::JoinedNotices) {
-            // The waitlist then hears of the whole edit in one mail.
+            // Add the new shipping day to the other changed details, so that the waitlist gets one mail
+            // about the whole edit.
             details.insert(Detail::ShipsFrom);
         }
         found.extend((!details.is_empty()).then_some((Content::Changed(details), pool)));
@@ -261,7 +262,8 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
             *rules = None;
         }
         if last.content == Content::Closed {
-            // The waitlists of variants may close over several log entries.
+            // Keep the original start, because the waitlists of a sale's variants may close over several
+            // log entries.
             mailing.since = last.since;
         }
     }
@@ -279,8 +281,8 @@ fn line_mails(draft: &mut Draft<'_>) {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
     let added = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_none());
-    // Confirm a plain waitlist entry only if it asks for a reservation. Other clients
-    // have their own pages, and expect no mail.
+    // Outside a draw, confirm a waitlist entry by mail only if it asks for a reservation. Clients that
+    // create other entries have their own pages, and expect no mail.
     let confirmed = added.filter_map(|(_, it)| match it.lot {
         Some(_) => Some((Content::Entered, it.pool)),
         None => (draft.has_written::<ReservingEntry>(it.id) && draft.has(Feature::LineNews))

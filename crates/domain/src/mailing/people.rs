@@ -109,8 +109,8 @@ impl Mailing {
         }
     }
 
-    /// Returns whether the mailing goes to the customer of an entry, which may have ended since the
-    /// mailing began.
+    /// Returns whether the mailing goes to the customer of a waitlist entry. The entry may have ended
+    /// since the mailing began.
     pub(super) fn concerns_entry(&self, view: &dyn RowSource, entry: &WaitlistEntry) -> bool {
         let has_waited = self.since.revision <= entry.row.updated.revision;
         let goes_on = entry.is_waiting() || (has_waited && entry.status == EntryStatus::Promoted);

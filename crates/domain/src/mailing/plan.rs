@@ -1,8 +1,8 @@
-//! The notice that tells the holders of a reminder that the plan of a sale has changed. From level 6 on.
+//! Tells the buyers who have booked a reminder of a sale that its details have changed before the
+//! opening. From feature level 6 on.
 //!
-//! A holder gets at most [`NOTICES_MAX`] of them. Nothing is counted for each holder: the mailing remembers
-//! when its predecessors started, and a holder was among the recipients of those that started after they
-//! booked.
+//! A buyer gets at most [`NOTICES_MAX`] of these notices. No count is stored for each buyer: the mailing
+//! records when the earlier notices started, and a buyer received those that started after they booked.
 
 use std::collections::BTreeSet;
 
@@ -21,12 +21,13 @@ use crate::stock::row::PoolId;
 use crate::view::{RowSource, View as _};
 use crate::waitlist::row::{EntryEnd, WaitlistByCustomer, WaitlistEntry};
 
-/// The most notices that one holder gets about one sale.
+/// The most notices about changes to one sale that a buyer with a reminder gets.
 const NOTICES_MAX: usize = 3;
-/// The most ended waitlist entries of one holder that are examined.
+/// The most ended waitlist entries that are examined for one buyer with a reminder.
 const ENTRIES_MAX: usize = 100;
 
-/// Returns the sales with booked reminders whose plan this decision has changed, each with what has changed.
+/// Returns the sales that have booked reminders and whose announced details this decision has changed,
+/// each with those details.
 pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
     let base = draft.base();
     let mut sales: BTreeSet<_> = draft.written::<Sale>().map(|(_, it)| it.whole()).collect();
@@ -43,8 +44,8 @@ pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
     found.filter(|(_, details)| !details.is_empty()).collect()
 }
 
-/// Returns what this decision has changed in the plan of a sale. Returns `None` once the sale has opened, or
-/// if it was closed before.
+/// Returns the announced details of a sale that this decision has changed. Returns `None` once the sale
+/// has opened, or if it was already closed.
 fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
     let base = draft.base();
     let after = draft.after();
@@ -63,15 +64,17 @@ fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
         (Detail::Opening, opening(&was) != opening(&is)),
         (Detail::Price, has_new_price),
         (Detail::ShipsFrom, ships_from(&old, Some(&was)) != ships_from(&new, Some(&is))),
-        // A restore withdraws products and the reopening offers them again, which no buyer has seen.
+        // Ignore the change if it comes from a restore, which takes products off sale until the shop
+        // reopens. No buyer sees that.
         (Detail::Offer, old.is_offered() != new.is_offered() && ShopMode::of(base).runs_timers()),
         (Detail::Closing, is.closed),
     ];
     Some(all.into_iter().filter_map(|(detail, differs)| differs.then_some(detail)).collect())
 }
 
-/// Builds the notice about these details of a sale. It replaces the previous one, and takes over its details
-/// if some of that one's mails may be unsent, which `has_backlog` suggests.
+/// Builds the notice that these `details` of a sale have changed, which replaces the previous notice. It
+/// includes the previous notice's details if some of those mails may be unsent: that mailing is still
+/// running, or `has_backlog` is set.
 pub(super) fn notice(
     draft: &mut Draft<'_>,
     sale: SaleId,
@@ -88,7 +91,8 @@ pub(super) fn notice(
         earlier.extend((last.queued > 0).then_some(last.since.revision));
         earlier.drain(..earlier.len().saturating_sub(NOTICES_MAX));
     }
-    // Skip reminders booked before the oldest of these notices: their owners have had `NOTICES_MAX` already.
+    // Skip reminders that were booked before the oldest of the `earlier` notices: their owners have
+    // already had `NOTICES_MAX` notices.
     let from = if earlier.len() == NOTICES_MAX { earlier.first().copied() } else { None };
     let mailing =
         Mailing::new(target, Content::Plan { details, earlier }, vec![target], draft.stamp());
@@ -111,8 +115,9 @@ pub(super) fn holders(
     keys.into_iter().map(|(_, booked, user)| (booked, user.get())).collect()
 }
 
-/// Returns what the mail to the holder at `position` is about, or `None` if they need none: they hear of the
-/// change as an entrant of the draw, or from the reminder itself, which is due now.
+/// Returns what the mail to the owner of the reminder at `position` is about. Returns `None` if they
+/// need no mail, because they hear of the change as an entrant of the draw, or from the reminder itself,
+/// which is due now.
 pub(super) fn about(view: &dyn RowSource, mailing: &Mailing, position: Position) -> Option<About> {
     let (Content::Plan { details, earlier }, PoolId::Sale(id)) = (&mailing.content, mailing.target)
     else {

@@ -25,7 +25,7 @@ pub enum Audience {
     Line,
     /// Both the buyers and the customers on the waitlist.
     All,
-    /// Customers whose units a call-off took. From level 4 on.
+    /// Customers whose units were canceled because the sale was called off. From feature level 4 on.
     CalledOff,
 }
 
@@ -50,7 +50,7 @@ pub enum Content {
     Shipping(Option<Vec<ShippingRule>>),
     /// The first day of shipping has changed.
     ShipsFrom,
-    /// The product was withdrawn, or is on offer again.
+    /// The product was taken off sale, or is on offer again.
     Offer,
     /// The recipient has entered a draw.
     Entered,
@@ -58,7 +58,7 @@ pub enum Content {
     SoldOut,
     /// The sale closed, which ended the recipient's waitlist entry.
     Closed,
-    /// A message that staff have stopped. This and the next are from level 4 on.
+    /// A message whose sending staff have stopped. From feature level 4 on, as is `RefundRetry`.
     Stopped {
         /// Who was to get it.
         to: Audience,
@@ -69,22 +69,27 @@ pub enum Content {
     },
     /// Nothing is mailed: failed refunds are requested again.
     RefundRetry,
-    /// These details have changed. It takes the place of `Terms`.
+    /// These details of the offer have changed. From feature level 4 on, this notice is used instead of
+    /// `Terms`.
     Changed(BTreeSet<Detail>),
-    /// Nothing is mailed: orders get the later `cancel_until` of their product.
+    /// Nothing is mailed: existing orders get their product's new, later cancellation deadline
+    /// (`cancel_until`).
     CancelUntil,
-    /// The draw's opening has come while the sale is paused.
+    /// The sale of a draw was paused when its opening time came.
     Delayed,
-    /// Shipping has got worse for some country, and the recipient has named none yet.
+    /// Shipping to some country became dearer or unavailable, and the recipient has not given a country
+    /// yet.
     Fees,
     /// The recipient has entered a draw, and was not drawn. This and the later ones are from level 6 on.
     NotDrawn {
-        /// Whether the draw has given out its units. The mailing's `since` is then the moment when it had.
+        /// Whether the draw has given out its units. If so, the mailing's `since` records when that
+        /// happened.
         is_served: bool,
     },
     /// The recipient has joined a waitlist to get a reservation.
     Joined,
-    /// The plan of a sale has changed before its opening, and the recipient has booked a reminder.
+    /// The announced details of a sale have changed before its opening, and the recipient has booked a
+    /// reminder of it.
     Plan {
         /// What has changed.
         details: BTreeSet<Detail>,
@@ -103,7 +108,7 @@ pub enum Detail {
     Item,
     /// The price of one unit.
     Price,
-    /// The units of a draw, until its freeze.
+    /// The number of units in a draw, until its list of entrants is frozen.
     Units,
     /// The limit per customer.
     Limit,
@@ -158,7 +163,8 @@ impl Content {
         MessageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
     }
 
-    /// Returns the id of the notice that tells the holders of a sale's reminders about a change of plan.
+    /// Returns the id of the notice that tells buyers with a reminder of this sale that its details have
+    /// changed.
     pub(crate) fn plan_id(sale: SaleId) -> MessageId {
         Self::Plan { details: BTreeSet::new(), earlier: Vec::new() }.notice_id(PoolId::Sale(sale))
     }
@@ -216,13 +222,13 @@ pub enum Stage {
     Buyers,
     /// It queues the mails of customers on the waitlist, or of those who have booked a reminder.
     Line,
-    /// It drops its [`Recipient`] rows.
+    /// The mailing deletes the [`Recipient`] rows that record who already got its mail.
     Forget,
     /// The mailing is finished.
     Done,
 }
 
-/// The ticket and the id of an order or an entry.
+/// The creation revision and the id of an order or a waitlist entry.
 pub type Position = (Revision, u128);
 
 /// One mailing.
@@ -238,11 +244,11 @@ pub struct Mailing {
     pub pools: Vec<PoolId>,
     /// The log entry that started it. Later orders and entries are not included.
     pub since: Stamp,
-    /// The cursor: the stage, ...
+    /// The mailing's current stage. Together with `pool` and `next`, it forms the cursor.
     pub stage: Stage,
-    /// ... the position of a pool in `pools`, ...
+    /// The index in `pools` of the pool that the mailing is processing.
     pub pool: u32,
-    /// ... and the first order or entry of that pool that it has not looked at.
+    /// The next order or waitlist entry to process in the current pool.
     pub next: Position,
     /// Mails that it has put into the outbox.
     pub queued: u64,
@@ -264,7 +270,8 @@ impl Mailing {
 
     /// Returns whether this notice supersedes a mail that an earlier notice queued.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
-        // The other kinds of notice have different recipients each time.
+        // Only these kinds of notice supersede earlier mails. The other kinds have different recipients
+        // each time.
         matches!(
             self.content,
             Content::Terms
@@ -304,7 +311,7 @@ pub enum About {
     Entry(WaitlistEntryId),
     /// The recipient's reminder of the sale. From level 6 on.
     Reminder {
-        /// Whether they get no further notice about this sale.
+        /// Whether this is the last notice about changes to this sale that the recipient gets.
         is_last: bool,
     },
 }
@@ -323,7 +330,7 @@ pub struct Recipient {
 /// The one row that counts the mails of all mailings and reminders, for `mail.notices_per_day`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct MailingQuota {
-    /// By the hour since 1970 in which they were queued.
+    /// The number of mails queued in each hour, by the hour's number since 1970.
     pub queued: BTreeMap<i64, u32>,
 }
 

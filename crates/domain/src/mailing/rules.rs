@@ -54,7 +54,7 @@ impl Rule for MessageSend {
     }
 }
 
-/// Queues no further mail of a message, and takes those that wait out of the outbox.
+/// Stops a staff message: queues no further mails, and removes its unsent mails from the outbox.
 impl Rule for MessageStop {
     const SINCE: Level = Feature::Records.level();
 
@@ -109,7 +109,8 @@ impl Rule for SaleRefundRetry {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let target = PoolId::Sale(self.id);
         let pools = people::pools_of(draft.base(), target).ok_or(Refusal::NotFound(Kind::Sale))?;
-        // Not `walk::start`, which visits the first orders twice: a refund may fail again in between.
+        // Store the mailing directly, because `walk::start` would visit the first orders twice. A refund
+        // could fail again in between, and be retried twice.
         draft.put(Mailing::new(target, Content::RefundRetry, pools, draft.stamp()));
         Ok(Done::Noted(self.id.to_string()))
     }
@@ -138,9 +139,9 @@ impl Rule for MailingStep {
     }
 }
 
-/// Returns whether a mailing's news is out of date, so that it should stop. Confirmations of draw entries end
-/// when the sale opens or closes, and news for holders of a reminder when it opens. News for entrants who were
-/// not drawn ends when the sale closes, or `line_mails` is turned off.
+/// Returns whether a mailing is out of date, and should stop. Confirmations of draw entries stop when
+/// the sale opens or closes, and notices to buyers with a reminder when it opens. Mails to entrants who
+/// did not win stop when the sale closes, or `line_mails` is turned off.
 pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
     let PoolId::Sale(id) = mailing.target else { return false };
     let sale = || view.get::<Sale>(id);

@@ -1,7 +1,7 @@
-//! What a person in line, or with an unpaid order, was shown of an offer.
+//! The terms of an offer as they were shown to buyers who are on its waitlist or have an unpaid order.
 //!
-//! Notices and the acts of a draw both follow from comparing it before and after a decision, so a
-//! new term belongs here and nowhere else.
+//! Notices to buyers and interventions in a draw are both detected by comparing these terms before and
+//! after a decision, so add a new term here and nowhere else.
 
 use std::collections::BTreeSet;
 
@@ -71,7 +71,7 @@ impl Shown {
     /// change may be worse for buyers. Tax is listed only if it is newly added, units only if there
     /// are fewer, and shipping rules only if the product is shipped.
     pub(crate) fn changes(&self, now: &Self) -> impl Iterator<Item = (Detail, bool)> + use<> {
-        // Names every field, so that a new one cannot be left out.
+        // Destructure every field, so that the compiler rejects a new field that is not compared.
         let Self {
             opens_at,
             options,

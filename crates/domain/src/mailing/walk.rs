@@ -210,8 +210,8 @@ impl Walk {
     }
 }
 
-/// Returns whether `mailing` tells of a new first day of shipping that the waitlist of `pool` hears of in the
-/// mail about its other changed terms.
+/// Returns whether `mailing` announces a new first day of shipping that the waitlist of `pool` already
+/// hears of in another mail, the one about changed terms.
 fn is_told_with_terms(view: &dyn RowSource, mailing: &Mailing, pool: PoolId) -> bool {
     if mailing.content != Content::ShipsFrom {
         return false;

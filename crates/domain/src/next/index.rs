@@ -9,7 +9,7 @@ use crate::kernel::value::Revision;
 indexes! {
     /// Orders by total.
     OrdersByTotal(1900, "orders_by_total", IndexKind::Stored): (u64, OrderId);
-    /// Orders of a product, by ticket.
+    /// The orders of a product, in the order in which they were placed.
     OrdersByProduct(1901, "orders_by_product", IndexKind::Appended { term_bytes: 16 }):
         (ProductId, Revision, OrderId);
 }

@@ -1,4 +1,4 @@
-//! The table: what staff noted on orders.
+//! The table of notes that staff have written on orders.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,5 @@
-//! Staff acknowledge the concerns of orders, which removes them from the list that needs attention.
+//! Staff acknowledge the problems flagged on orders, which removes those orders from the list that needs
+//! attention.
 
 use super::command::OrdersAcknowledge;
 use super::lifecycle::load;
@@ -11,7 +12,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// An order without a concern is unchanged. An open withdrawal cannot be acknowledged.
+/// Clears the problems flagged on these orders, and leaves an order without any unchanged. An undecided
+/// withdrawal cannot be acknowledged.
 impl Rule for OrdersAcknowledge {
     const SINCE: Level = Feature::LinesApart.level();
 

@@ -1,7 +1,8 @@
-//! What a buyer or a member of staff can do with an order now.
+//! Computes what a buyer or a member of staff can do with an order now.
 //!
-//! No guard is repeated here. Each action has a few sample commands, which the rules decide on a draft
-//! that is then thrown away. An action is possible if one of them is accepted and changes the order.
+//! The checks of the rules are not duplicated here. Instead, each action has a few sample commands,
+//! which are decided as a dry run. An action is possible if one of them is accepted and changes the
+//! order.
 
 use super::command::{
     CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderConfirm, OrderDeliver,
@@ -67,7 +68,7 @@ actions! {
     Withdraw = "withdraw",
     /// The buyer requests a return.
     Return = "return",
-    /// The buyer takes that request back.
+    /// The buyer takes back their request for a return.
     WithdrawReturn = "withdraw_return",
     /// The buyer confirms that it has arrived.
     Confirm = "confirm",
@@ -85,7 +86,7 @@ actions! {
     Exchange = "exchange",
     /// Staff mark it as being packed.
     Pack = "pack",
-    /// Staff remove that mark.
+    /// Staff remove the mark that says that the order is being packed.
     Unpack = "unpack",
     /// Staff mark it as shipped.
     Ship = "ship",
@@ -107,7 +108,7 @@ actions! {
     RejectCancellation = "reject_cancellation",
     /// Staff place an ended order again.
     Reinstate = "reinstate",
-    /// Staff take it off the list of orders that need attention.
+    /// Staff take the order off the list of orders that need attention.
     Acknowledge = "acknowledge",
 }
 
@@ -170,7 +171,8 @@ fn try_out(
     Some(Order { row: before.row, ..(*after).clone() } != *before)
 }
 
-/// Returns the commands that stand for an action of the buyer. There are none for an action of staff.
+/// Returns the sample commands that are dry-run to see whether the buyer can take an action. There are
+/// none for a staff action.
 #[expect(clippy::wildcard_enum_match_arm, reason = "`staff_samples` names every action")]
 fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Vec<Action> {
     let id = order.id;
@@ -204,8 +206,8 @@ fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Ve
     }
 }
 
-/// Returns the commands that stand for an action of staff. Where a limit may refuse the whole order,
-/// there are samples for its smallest parts too.
+/// Returns the sample commands that are dry-run to see whether staff can take an action. Where a limit
+/// may refuse the action for the whole order, they also cover its smallest parts.
 fn staff_samples(
     view: &dyn RowSource,
     order: &Order,
@@ -246,7 +248,7 @@ fn staff_samples(
         OrderAction::Exchange => exchanges(view, order),
         OrderAction::Pack => vec![Action::OrdersPack(OrdersPack { ids: vec![id] })],
         OrderAction::Unpack => vec![Action::OrderUnpack(OrderUnpack { id })],
-        // One command does both, depending on the status.
+        // The same command ships a paid order and corrects the shipment of a shipped one.
         OrderAction::Ship | OrderAction::CorrectShipment
             if is_paid == (action == OrderAction::Ship) =>
         {
@@ -310,7 +312,8 @@ fn staff_samples(
     }
 }
 
-/// Returns both choices of where an order's units may come from.
+/// Returns both options for a sample command: with and without taking units from another sale of the
+/// product.
 fn supplies() -> [SupplyExtra; 2] {
     [false, true].map(|from_other_sale| SupplyExtra { from_other_sale })
 }
@@ -319,8 +322,8 @@ const fn statement(id: OrderId, lines: Vec<RequestedLine>) -> OrderWithdraw {
     OrderWithdraw { id, name: Sealed(Vec::new()), lines }
 }
 
-/// Returns changes to another address in the order's own country. For an order without an address, there
-/// is one for a country of each shipping rule.
+/// Returns sample commands that change the order's address within its country. For an order without an
+/// address, returns one for a country of each shipping rule.
 fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = OrderAddressSet> {
     // `ZZ` stands for a country that no rule names.
     let mut countries = vec![CountryCode::new("ZZ")];
@@ -337,7 +340,8 @@ fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = Or
     })
 }
 
-/// Returns a transfer of one minor unit, and for feature level 4 a late payment.
+/// Returns sample commands that record money for the order: a transfer of one minor unit and, for
+/// feature level 4, a late payment.
 fn transfers(order: &Order) -> Vec<Action> {
     let id = order.id;
     let reference = None;
@@ -366,7 +370,8 @@ fn transfers(order: &Order) -> Vec<Action> {
     [Action::TransferAdd(add)].into_iter().chain(late).collect()
 }
 
-/// Returns a correction of the date and a reversal for each transfer of the order.
+/// Returns two sample commands for each bank transfer of the order: one that corrects its date, and one
+/// that reverses it.
 fn reversals(order: &Order, stamp: Stamp) -> Vec<Action> {
     let transfers = (1..).zip(order.payment.extra.balance.iter().flat_map(|it| &it.transfers));
     let of = |(number, _)| {
@@ -382,7 +387,7 @@ fn reversals(order: &Order, stamp: Stamp) -> Vec<Action> {
     transfers.flat_map(of).collect()
 }
 
-/// Returns an exchange of one unit of each line for each variant of its product.
+/// Returns sample commands that exchange one unit of each line for each variant of its product.
 fn exchanges(view: &dyn RowSource, order: &Order) -> Vec<Action> {
     if !order.is_unshipped() {
         return Vec::new();

@@ -67,12 +67,13 @@ impl Rule for OrderAddressSet {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
         if has_links && order.total == 0 && total > 0 && draft.has(Feature::ComparedStates) {
-            // Refuse to make the order free: it would get no new link, and the
-            // old one could still charge the fee.
+            // Refuse an address that would make the order free: it would get no new payment link, and
+            // the old link could still charge the shipping fee.
             return Err(Refusal::PaymentInProgress);
         }
         if order.total == 0 && order.payment.deposit() > 0 {
-            // A free order has no payment from which the deposit could be paid back.
+            // Refuse an address that would make the order free after a partial payment, because a free
+            // order has no payment from which to refund that money.
             return Err(Refusal::PaymentInProgress);
         }
         label::outdate(draft, &mut order);

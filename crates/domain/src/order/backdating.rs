@@ -1,4 +1,4 @@
-//! The time that staff give for something that has already happened to an order.
+//! Validates the time that staff enter for a past event of an order.
 
 use super::row::Order;
 use crate::draft::Draft;
@@ -10,8 +10,8 @@ use crate::outcome::Refusal;
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 const DAY_MS: i64 = 24 * 3_600_000;
 
-/// Returns `at`, moved into the time between the placing of the order and now. Refuses the field at
-/// `pointer` if it is further outside than a clock error or a date without a time can explain.
+/// Returns `at`, clamped to the time between the placing of the order and now. Refuses the field at
+/// `pointer` if `at` lies further outside than clock skew or a date without a time can explain.
 pub(super) fn within_life(
     draft: &Draft<'_>,
     order: &Order,

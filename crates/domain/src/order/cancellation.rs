@@ -103,8 +103,9 @@ fn require_cancelable(draft: &Draft<'_>, actor: Actor, order: &Order) -> Result<
     Ok(())
 }
 
-/// Cancels the buyer's order as [`OrderCancel`] does, unless it is being packed. Then staff are asked
-/// instead, once for each order. One log entry decides which it is, so no slip can be printed in between.
+/// Cancels the buyer's order as [`OrderCancel`] does, unless it is being packed. In that case, asks
+/// staff to cancel it, at most once for each order. A single log entry checks and acts, so no packing
+/// slip can be printed in between.
 impl Rule for CancellationAsk {
     const SINCE: Level = Feature::Packing.level();
 
@@ -142,7 +143,7 @@ impl CancellationReject {
     }
 }
 
-/// Rejects the buyer's request to cancel. Staff grant one by canceling the order.
+/// Rejects the buyer's request to cancel an order. To grant such a request, staff cancel the order.
 impl Rule for CancellationReject {
     const SINCE: Level = Feature::Packing.level();
 

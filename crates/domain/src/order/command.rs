@@ -81,7 +81,8 @@ pub struct OrderCreateFor {
     pub order: OrderCreate,
 }
 
-/// `POST /v1/admin/orders` with `lost`: an admin enters an order again that a restore has lost.
+/// `POST /v1/admin/orders` with `lost`: an admin re-enters an order that was lost when the shop was
+/// restored from a backup.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderReenter {
     /// The order and its buyer.
@@ -99,7 +100,7 @@ pub struct LostAccount {
     pub data_key: Sealed,
     /// Their e-mail address and profile.
     pub account: Account,
-    /// The hash of their mailbox.
+    /// The keyed hash of the customer's e-mail address, which is the same for all its spellings.
     pub mailbox: Digest,
 }
 
@@ -149,7 +150,7 @@ impl OrdersPack {
     pub const MAX: usize = 100;
 }
 
-/// Records that orders are about to go into a file for labels.
+/// Records that these orders are about to be exported for printing shipping labels.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrdersExport {
     /// Which orders; at most [`OrdersPack::MAX`].
@@ -206,7 +207,7 @@ pub struct OrderRefund {
     pub id: OrderId,
     /// Whether the units are restocked or scrapped; `None` decides by the order's status.
     pub restock: Option<bool>,
-    /// Minor units, in place of the price of `lines`.
+    /// The amount to refund in minor units, instead of the price of `lines`.
     pub amount: Option<i64>,
     /// The units that go back.
     pub lines: Vec<RequestedLine>,
@@ -230,8 +231,8 @@ pub struct OrderAddressSet {
     pub customer: UserId,
     /// Where it goes.
     pub address: ShipTo,
-    /// The order's current address, with the country that the node read from it. An order does not
-    /// store it in plain text.
+    /// The order's current encrypted address, with the country that the node read from it. The order
+    /// does not store that country in plain text.
     pub previous: Option<(Sealed, CountryCode)>,
 }
 
@@ -295,7 +296,7 @@ pub struct OrderReturn {
 pub struct ReturnReceive {
     /// Which order.
     pub id: OrderId,
-    /// Back to available, or scrapped.
+    /// Whether the returned units become available again. Otherwise they are scrapped.
     pub restock: bool,
     /// Its optional fields.
     #[serde(skip)]
@@ -320,7 +321,7 @@ optional_fields! {
 pub struct ReceivedLine {
     /// The units.
     pub units: RequestedLine,
-    /// Back to available, or scrapped.
+    /// Whether these units become available again. Otherwise they are scrapped.
     pub restock: bool,
 }
 
@@ -338,16 +339,16 @@ pub struct OrderWithdraw {
 /// `POST /v1/admin/orders/{id}/withdrawals`: staff record a withdrawal that came by letter or mail.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalRecord {
-    /// The statement.
+    /// The buyer's declaration of withdrawal.
     pub statement: OrderWithdraw,
-    /// When the buyer made it; by default now.
+    /// When the buyer declared the withdrawal. The default is now.
     pub received_at: Option<Millis>,
 }
 
 /// `POST /v1/auth/withdrawals`: a withdrawal with a mailed code instead of a login.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalByCode {
-    /// The statement.
+    /// The buyer's declaration of withdrawal.
     pub statement: OrderWithdraw,
     /// The e-mail address of the buyer's account.
     pub email: EmailIndex,
@@ -381,12 +382,13 @@ impl OrdersAcknowledge {
 }
 
 /// An [`OrderCancel`] in which staff choose whether to restock the units. It is a separate command
-/// because the original has no optional fields at level 3; so is [`OrderReturnLines`].
+/// because `OrderCancel` has no optional fields at feature level 3. [`OrderReturnLines`] is separate for
+/// the same reason.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderCancelWithRestock {
     /// Which order.
     pub id: OrderId,
-    /// Back to available, or scrapped.
+    /// Whether the order's units become available again. Otherwise they are scrapped.
     pub restock: bool,
 }
 

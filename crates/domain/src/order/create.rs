@@ -313,7 +313,8 @@ fn check(
     let mut terms = price_with_shipping(draft, command, wanted, address)?;
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
     let buyer = Buyer { id: customer, claim: command.pass.claim };
-    // A turn in a waitlist is not lost because its buyer has other unpaid orders.
+    // Exempt orders from a waitlist from the limit on unpaid orders, so that a buyer does not lose their
+    // turn because of other orders.
     let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
     let pending_max = if is_exempt { None } else { Some(settings.max_pending_orders) };
     check_customer(draft, buyer, pending_max, &sales)?;
@@ -340,11 +341,12 @@ fn check(
         let is_taken = source != Source::Waitlist
             && waitlist::is_spoken_for(draft, &pool, line.sale.as_deref());
         if is_taken && line.sale.as_ref().is_some_and(|sale| sale.extra.admission.is_managed()) {
-            // A draw or a pace can reserve the units for minutes, so the buyer is sent to the
-            // waitlist.
+            // A draw or a rate-limited waitlist can keep the units reserved for minutes, so report the
+            // pool as sold out, which sends the buyer to the waitlist.
             available = 0;
         } else if is_taken && available >= u64::from(line.quantity) {
-            // The waitlist is being served over several log entries, and may leave some units.
+            // The waitlist is still being served, over several log entries, and may leave some units
+            // over, so the buyer should retry.
             return Err(Refusal::Backlog);
         }
         if available < u64::from(line.quantity) {
@@ -362,8 +364,8 @@ fn check(
 }
 
 /// Refuses if any product is discontinued, any sale is paused, not yet open or over, or the shop is
-/// closed, checked in that order. Every path to a waitlist entry or an order goes through here, except
-/// that of a lost order.
+/// closed, checked in that order. Every new waitlist entry or order passes this check, except a lost
+/// order that staff re-enter after a restore.
 pub(crate) fn require_open<'a>(
     draft: &mut Draft<'_>,
     offers: &(impl Iterator<Item = (&'a Product, Option<&'a Sale>)> + Clone),
@@ -488,8 +490,9 @@ pub(crate) fn require_within_limit(
     Ok(())
 }
 
-/// Refuses a new order or entry if another account of the customer's mailbox is blocked. The refusal is the
-/// one that any other account of that mailbox can cause, so it does not reveal the block.
+/// Refuses a new order or waitlist entry if an account with another spelling of the customer's e-mail
+/// address is blocked. The refusal is `LimitReached`, which any such account can cause by buying, so it
+/// does not reveal the block.
 pub(crate) fn require_unblocked_mailbox(
     draft: &mut Draft<'_>,
     customer: UserId,

@@ -20,7 +20,8 @@ pub(crate) fn end_reservations(draft: &mut Draft<'_>, customer: UserId) {
         return;
     }
     for listed in unpaid::of_customer(draft, customer) {
-        // The list can name an order twice, so read it again.
+        // The list can contain an order twice, so read the order again to see whether it was already
+        // ended.
         if let Some(order) = draft.get::<Order>(listed.id).filter(|it| it.awaits_commitment()) {
             let ending = Ending::ByStaff { restock: true };
             unpaid_end::begin(draft, Arc::unwrap_or_clone(order), ending);

@@ -83,7 +83,8 @@ impl Order {
         self.extra.delivered_at.or_else(|| self.since(Delivery::Arrived(Evidence::Reported)))
     }
 
-    /// Returns when the order's current stage began, if its delivery is at `step`.
+    /// Returns when the order entered its current status, ignoring a requested return. Returns `None`
+    /// unless its delivery is at `step`.
     fn since(&self, step: Delivery) -> Option<Millis> {
         if self.delivery() != step {
             return None;

@@ -54,7 +54,8 @@ impl Rule for OrderExchange {
         }
         let is_disputed = order.payment.disputed_link().is_some();
         if let Some(external) = &mut order.payment.extra.external {
-            // The other shop would sell the old variant.
+            // Refuse while a payment link may still be paid or is disputed, because the other shop would
+            // sell the old variant.
             if is_disputed || external.links.iter().any(PaymentLink::may_be_paid) {
                 return Err(Refusal::PaymentInProgress);
             }
@@ -141,7 +142,8 @@ fn other_variant(
     whole.as_deref().map_or(Ok(()), Sale::require_not_called_off)?;
     let added = match &whole {
         Some(whole) if sibling.is_none() && command.extra.from_other_sale => {
-            // The variants of a draw are fixed once it has taken place.
+            // A variant can be added only to a sale without a draw, because a draw's variants are fixed
+            // once it has taken place.
             let can_grow = whole.extra.admission.draw.is_none() && siblings.len() < VARIANTS_MAX;
             field::require(can_grow, "/to", "not_in_sale")?;
             Some(variant::new(SaleId::new(draft.new_id()), whole, &product, Some(old.unit_price)))
@@ -149,7 +151,8 @@ fn other_variant(
         Some(_) | None => None,
     };
     let sale = sibling.or(added.as_ref());
-    // Both prices may have been corrected since the order.
+    // Also accept the old variant's current price, because both prices may have been corrected since the
+    // order was placed.
     let price = sale.map_or(product.price, |sale| sale.price);
     let is_same = price == old.unit_price || Some(price) == price_now(draft, old.pool);
     field::require(is_same, "/to", "other_price")?;
@@ -167,8 +170,9 @@ fn other_variant(
     Ok((line, added))
 }
 
-/// Refuses unless the pool `source`, which has the new variant, asks what the line `old` cost, or as much as
-/// for the old variant. A later drop may be dearer as a whole, but a dearer size is no equal exchange.
+/// Refuses unless the new variant's price in the pool `source` equals what the line `old` cost, or the
+/// price that `source` would charge for the old variant. A later sale may cost more for all variants,
+/// but a more expensive size is not an equal exchange.
 fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Result<(), Refusal> {
     let asked = price_now(draft, source);
     let asked_for_old = match source {
@@ -178,7 +182,7 @@ fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Resu
     field::require(asked == Some(old.unit_price) || asked == asked_for_old, "/to", "other_price")
 }
 
-/// Returns the price that `product` has, or would have, in the drop to which the variant's sale `id` belongs.
+/// Returns the price that `product` has, or would have, in the parent sale of the variant's sale `id`.
 fn price_beside(draft: &mut Draft<'_>, id: SaleId, product: ProductId) -> Option<Money> {
     let whole = draft.get::<Sale>(id)?.whole();
     let whole = draft.get::<Sale>(whole)?;

@@ -17,8 +17,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 
-/// Records that the parcel left, or corrects what was recorded. Level 1 can only add a tracking number
-/// that is missing.
+/// Records that an order's parcel has left, or corrects its recorded shipment. At feature level 1, a
+/// correction can only add a missing tracking number.
 impl OrderShip {
     /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
@@ -116,8 +116,9 @@ fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, 
     Ok(done(transition(draft, order, Status::Delivered)))
 }
 
-/// The buyer keeps the goods, and can no longer return them. Where they may withdraw, it only reports
-/// the arrival, and the return window stays.
+/// Confirms that the buyer keeps the goods, after which they can no longer return them. If the shop
+/// offers the legal right of withdrawal, this only records the arrival, and the return window stays
+/// open.
 impl Rule for OrderConfirm {
     fn needs(&self) -> Needs {
         Needs::AnyUser

@@ -1,8 +1,9 @@
-//! A delivery that is reported after a timer has assumed it, or after the buyer has asked for a return.
+//! Handles a delivery that is reported after a timer has marked the order as delivered, or after the
+//! buyer has asked for a return.
 //!
-//! The periods for returning and withdrawing then count from the reported arrival, and none gets shorter.
-//! An order that a second timer has confirmed in the meantime is opened again, if its new period is still
-//! running.
+//! The periods for returning and withdrawing then count from the reported arrival, but never get
+//! shorter. If another timer has confirmed the order in the meantime, it is reopened while its new
+//! period is still running.
 
 use std::sync::Arc;
 
@@ -63,7 +64,8 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
     }
     let Order { id, status, entered_at, due_at, .. } = arrived;
     if order.status == Status::ReturnRequested {
-        // The return goes on. The new period applies if it is rejected or withdrawn.
+        // Keep the requested return open. The new return period applies only if that request is rejected
+        // or withdrawn.
         order.extra.before_return =
             Some(BeforeReturn { status, entered_at, due_at, is_assumed: false });
         order.extra.withdrawal_period = arrived.extra.withdrawal_period;

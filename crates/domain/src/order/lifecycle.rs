@@ -166,8 +166,8 @@ pub(super) fn change_usage(draft: &mut Draft<'_>, order: &Order, line: &Line, gi
     draft.put(usage);
 }
 
-/// Moves the order to the status `to` and writes it, setting its next timer, publishing the event
-/// and notifying the buyer. This is `enter` for a status that is known, not assumed by a timer.
+/// Moves the order to the status `to` and writes it, setting its next timer, publishing the event and
+/// notifying the buyer. The status is recorded as known, not as assumed by a timer.
 pub(crate) fn transition(draft: &mut Draft<'_>, order: Order, to: Status) -> Arc<Order> {
     enter(draft, order, to, false)
 }
@@ -183,7 +183,7 @@ pub(super) fn enter(
     is_assumed: bool,
 ) -> Arc<Order> {
     if draft.has(Feature::OrderTimes) {
-        // A timer only assumes a shipment or a delivery, so it records no time.
+        // Record the time only for a reported shipment or delivery, not for one that a timer assumes.
         let reported = |status| if to == status && !is_assumed { Some(draft.now()) } else { None };
         order.extra.shipped_at = order.shipped_at().or_else(|| reported(Status::Shipping));
         order.extra.delivered_at = order.delivered_at().or_else(|| reported(Status::Delivered));
@@ -216,19 +216,22 @@ pub(super) fn enter(
         external.close();
     }
     order.status = to;
-    // Any deposit that is left is a surplus, or a part payment for an order that ended unpaid.
+    // Refund any transferred money that is left: it is an overpayment, or a partial payment for an order
+    // that ended unpaid.
     captures::owe_deposit(draft, &mut order);
     if to.is_terminal() && !to.is_sold() && draft.has(Feature::ComparedStates) {
         mismatch::after_end(&mut order);
     }
-    // A delivery may have been reported for an earlier time, from which its periods count.
+    // A delivery may have been reported for an earlier time. The return and withdrawal periods count
+    // from that time.
     let arrived_at = if to == Status::Delivered { order.extra.delivered_at } else { None };
     order.entered_at = arrived_at.unwrap_or(draft.now());
     let start = seeded::timer_start(order.entered_at, &order);
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));
     period::apply(draft, &mut order);
     if arrived_at.is_some() {
-        // If those periods are over, the next log entry confirms the order.
+        // If the return and withdrawal periods are already over, let the next log entry confirm the
+        // order.
         order.due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
     }
     seeded::keep_timer(&mut order);
@@ -252,7 +255,8 @@ pub(super) fn enter(
     order
 }
 
-/// Returns the line that an order was a turn in, if it has just ended unpaid. `from` is its last status.
+/// Returns the pool whose waitlist this order came from, if the order has just ended unpaid. `from` is
+/// its previous status.
 fn unpaid_turn(order: &Order, from: Status) -> Option<PoolId> {
     let has_lapsed = from == Status::PaymentPending && !order.status.is_sold();
     if order.source != Source::Waitlist || !has_lapsed {

@@ -15,9 +15,9 @@ use crate::sale::lookup::current_ships_from;
 use crate::seeded::orders as seeded;
 use crate::stock::row::PoolId;
 
-/// Cancels an unpaid order of a sale that is called off, or refunds the sale's units that are still
-/// with the shop. Units that have left are marked, so that their buyer is told. Returns whether there
-/// was anything to do.
+/// Cancels an unpaid order of a sale that is called off, or refunds the sale's units that are still with
+/// the shop. Lines that were already shipped or handed over are marked, so that their buyer gets a mail
+/// too. Returns whether there was anything to do.
 pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reason: &str) -> bool {
     if !order.is_unshipped() && (!draft.has(Feature::LinesApart) || seeded::skips_shipped_orders())
     {
@@ -71,7 +71,8 @@ pub(crate) fn follow_ships_from(draft: &mut Draft<'_>, order: &Order, pool: Pool
     }
     line.extra.ordered_ships_from.get_or_insert(line.extra.ships_from);
     line.extra.ships_from = day;
-    // The parcel may already be on its way to the courier, so staff must know that it is no longer due.
+    // Flag the order for staff if it is being packed and may no longer ship today, because the parcel
+    // may already be on its way to the courier.
     order.extra.is_postponed_while_packed =
         is_watched && !is_due(draft.base(), &order, draft.now());
     amend(draft, order, OrderEvent::ShipsFromChanged);

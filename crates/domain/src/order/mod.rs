@@ -1,8 +1,8 @@
 //! Orders: units set aside for one customer until they are paid for or the order expires.
 //!
-//! An unpaid order *is* the hold: there is no hold object. It leaves `payment_pending` exactly
-//! once and releases its units at most once (S9). Times are log time, so every node ends it at
-//! the same log entry.
+//! An unpaid order holds its units itself; there is no separate hold object. It leaves `payment_pending`
+//! exactly once and releases its units at most once (invariant S9). All times come from the log, so
+//! every node ends an order at the same log entry.
 
 mod acknowledge;
 pub mod actions;

@@ -19,20 +19,22 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Revision;
 use crate::kernel::version::Versioned;
 
-/// 19 is prime, so that swapping adjacent digits changes the letter too.
+/// The check letters of order numbers. Their count, 19, is prime, so that swapping adjacent digits
+/// changes the letter too.
 const CHECK_LETTERS: &[u8; 19] = b"BCDFGHJKMNPQRSTVWXZ";
-/// Tickets are padded to this length.
+/// The revision in an order number is padded to this many digits.
 const DIGITS_MIN: u32 = 5;
-/// The short name of an order.
+/// An order's short number, which people use instead of its id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderNumber {
     /// The log entry that placed the order.
     pub ticket: Revision,
-    /// Its position among the orders of that entry, from 0.
+    /// The order's position among those that the same log entry placed, from 0.
     pub position: u16,
 }
 
-/// The number of a lost order, and the order that was entered in its place. From level 6 on.
+/// Maps the number of an order that a restore has lost to the order that staff entered in its place.
+/// From feature level 6 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptNumber {
     /// The number that the buyer knows.

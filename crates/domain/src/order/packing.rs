@@ -15,7 +15,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// Skips the orders that should not be packed now, or have the mark already. The outcome names the rest.
+/// Marks orders as being packed, skipping those that should not be packed now or are already marked. The
+/// outcome lists the orders that were marked.
 impl Rule for OrdersPack {
     const SINCE: Level = Feature::Packing.level();
 
@@ -42,8 +43,9 @@ impl Rule for OrdersPack {
     }
 }
 
-/// Skips the orders that have no parcel to pack, or wait for staff. The outcome names the rest, and only
-/// those go into the file. The ones that are due count as being packed.
+/// Records an export of orders for shipping labels, skipping those that have no parcel to pack or are
+/// waiting for staff. The outcome lists the others, and only those go into the file. Those that are due
+/// to ship are marked as being packed.
 impl Rule for OrdersExport {
     const SINCE: Level = Feature::ExactPacking.level();
 
@@ -74,7 +76,8 @@ impl Rule for OrdersExport {
     }
 }
 
-/// The order in the outcome counts its slips, so the caller can mark a repeated one as a copy.
+/// Records that a packing slip is printed. The order in the outcome has the count of its slips, so the
+/// caller can mark a repeated one as a copy.
 impl Rule for SlipPrint {
     const SINCE: Level = Feature::OrderDesk.level();
 
@@ -108,7 +111,8 @@ fn may_be_packed(draft: &Draft<'_>, order: &Order) -> bool {
         && is_due(draft.base(), order, draft.now())
 }
 
-/// An order that is not being packed stays as it is.
+/// Removes the mark that says that an order is being packed. An order that is not being packed is left
+/// unchanged.
 impl Rule for OrderUnpack {
     const SINCE: Level = Feature::Packing.level();
 

@@ -1,6 +1,6 @@
-//! The period for a withdrawal, counted as Regulation 1182/71 counts periods: it ends at the end of
-//! its last day, and a last day on a weekend moves to the Monday. Public holidays are not known
-//! here.
+//! The legal period for withdrawing from a purchase, counted according to EU Regulation 1182/71: it ends
+//! at the end of its last day, and a last day on a weekend moves to the Monday. Public holidays are not
+//! taken into account.
 
 use super::row::{Order, Status};
 use super::statement::WithdrawalPeriod;
@@ -44,7 +44,8 @@ pub(super) fn end(
     arrived_at: Millis,
     due_at: Option<Millis>,
 ) -> Millis {
-    // A period that was already counted stays as it is, even if the shop has moved to another zone.
+    // Keep a period that was already computed for this arrival, even if the shop has changed its time
+    // zone since.
     if let Some(counted) = order.extra.withdrawal_period.filter(|it| it.arrived_at == arrived_at) {
         return counted.ends_at.max(due_at.unwrap_or(counted.ends_at));
     }

@@ -29,7 +29,7 @@ use crate::wishlist::row::WishlistItem;
 
 /// What an order costs, and how long it may stay unpaid.
 pub(super) struct Terms {
-    /// With the shipping fee.
+    /// The total in minor units, including the shipping fee.
     pub(super) total: i64,
     pub(super) shipping: ShippingFee,
     pub(super) currency: Currency,

@@ -25,7 +25,8 @@ pub(crate) fn require(
     let Some((stored, order)) = draft.base().get::<Order>(*id).zip(draft.get::<Order>(*id)) else {
         return Ok(());
     };
-    // The rule itself refuses another customer's order as if it did not exist.
+    // Skip the version check for another customer's order: the command's own rule refuses that as if the
+    // order did not exist.
     let is_foreign =
         matches!(actor, Actor::User { id, role: Role::Customer } if id != order.customer);
     if is_foreign || (stored.row.version == seen && stored.status == order.status) {

@@ -18,8 +18,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// The order keeps its status and its amounts, and its timer starts again. Staff then correct the
-/// shipment with the new tracking number.
+/// Gives an undeliverable parcel a new address. The order keeps its status and its amounts, and its
+/// timer restarts. Staff then correct the shipment with the new tracking number.
 impl Rule for OrderRedirect {
     const SINCE: Level = Feature::OrderTimes.level();
 

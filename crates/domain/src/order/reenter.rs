@@ -1,9 +1,9 @@
-//! Entering an order again that a restore has lost.
+//! Re-enters an order that was lost when the shop was restored from a backup.
 //!
-//! Its buyer was served once already, so nothing that admits buyers applies: the shop may be closed, the
-//! sale paused or over, and others may be waiting, even for a draw. The stock and the limit per customer
+//! Its buyer was already served once, so no admission rule applies: the shop may be closed, the sale
+//! paused or over, and others may be waiting, even for a draw. The stock and the limit per customer
 //! still apply. The buyer gets no mail, because staff go on to record what was paid. The order can keep
-//! its old number, which also keeps it from being entered twice.
+//! its old number, which also prevents it from being entered twice.
 
 use std::sync::Arc;
 
@@ -94,7 +94,8 @@ impl Rule for OrderReenter {
             users::insert(draft, User { extra, ..User::unknown(customer) }, data_key, account);
         }
         let mut order = Arc::unwrap_or_clone(draft.quietly(|draft| place(draft, placement)));
-        // Staff record its payment here, even if new orders are paid in the other shop.
+        // Staff record the payment of a re-entered order in this shop, even if new orders are paid in
+        // the seller's other shop.
         order.payment.extra.external = None;
         order.extra.kept_number = self.number;
         if let Some(mut mistaken) = mistaken {
@@ -108,7 +109,8 @@ impl Rule for OrderReenter {
     }
 }
 
-/// Refuses lines that exceed the limit of a mailbox whose account is yet to be created.
+/// Refuses lines that would exceed a sale's limit per customer for the e-mail address `mailbox`, whose
+/// account does not exist yet.
 fn require_room_in_mailbox(
     draft: &mut Draft<'_>,
     mailbox: Digest,
@@ -128,8 +130,9 @@ fn require_room_in_mailbox(
     Ok(())
 }
 
-/// Refuses a number that an order has, or that a later order may get. The exception is an earlier attempt
-/// to enter the lost order that was undone. That order is returned, and must give the number up.
+/// Refuses an order number that is in use, or that a future order may get. The exception is a number
+/// held by an earlier attempt to re-enter the lost order, which was canceled. That order is returned,
+/// and the caller must take the number from it.
 fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Order>, Refusal> {
     field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
     let Some(holder) = number.find(draft.base()) else { return Ok(None) };
@@ -139,15 +142,16 @@ fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Ord
     Ok(mistaken.map(Arc::unwrap_or_clone))
 }
 
-/// Returns whether an order was entered under a lost number, and then canceled without being paid and
-/// without any money to be paid back.
+/// Returns whether an order was re-entered with a lost order's number, and then canceled without being
+/// paid and without any money to be paid back.
 fn is_undone(order: &Order) -> bool {
     let has_no_money = order.paid_at().is_none() && order.payment.owed() == 0;
     order.extra.kept_number.is_some() && order.status == Status::Canceled && has_no_money
 }
 
-/// Drops the queued mails about each mistaken order that this decision has undone while the shop is
-/// closed. They would tell a buyer that their order is canceled, although its number is still valid.
+/// Drops the queued mails about each order that staff re-entered by mistake and that this decision has
+/// canceled while the shop is closed. They would tell a buyer that their order is canceled, although its
+/// number is still valid.
 pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
     let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it));
     let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
@@ -168,8 +172,8 @@ fn require_restored(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     field::require(is_restored, "/lost", "never_restored")
 }
 
-/// Refuses if a sale was called off or has not opened yet. Before the opening, a draw's list is not
-/// frozen, so its report could not show the order.
+/// Refuses to re-enter an order if one of its sales was called off or has not opened yet. Before the
+/// opening, a draw's list of entrants is not frozen, so its report could not show the order.
 fn require_could_sell(draft: &Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
     sale.require_not_called_off()?;
     if draft.now() < sale.opens_at {

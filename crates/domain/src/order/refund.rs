@@ -1,5 +1,5 @@
-//! What all refunds of an order share: which units they name, what those cost, how they are carried out,
-//! and the limit of staff.
+//! The code that all refunds of an order share: selecting the units, pricing them, carrying out the
+//! refund, and checking the refund limit of staff.
 
 use std::sync::Arc;
 

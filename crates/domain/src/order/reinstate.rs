@@ -1,10 +1,11 @@
-//! Reinstating an expired order, for a bank transfer that arrives late.
+//! Reinstates an expired order, for a bank transfer that arrives late.
 //!
-//! The expired order stays as it is (S9). A new order gets its lines, prices and address, if the units
-//! are free and nobody waits for them. It also gets the transfers that the expired order still owes back,
-//! so the buyer is never asked for money that the shop already has.
+//! The expired order stays as it is (invariant S9). A new order gets its lines, prices and address, if
+//! the units are available and nobody is waiting for them. It also gets the transfers that were to be
+//! refunded for the expired order, so the buyer is never asked for money that the shop already has.
 //!
-//! The sale may be over by then: its units are taken back from the product's general stock, where they went.
+//! If the sale has closed by then, the units are taken from the product's general stock, to which the
+//! sale returned them.
 
 use std::sync::Arc;
 
@@ -115,7 +116,8 @@ pub(crate) fn place_with_money(
 ) -> Order {
     let order = draft.quietly(|draft| place_again(draft, &ended, id, offers));
     let mut order = Arc::unwrap_or_clone(order);
-    // The money is here, even if new orders are paid in the other shop by now.
+    // This shop has received the money, so the order has no external checkout, even if new orders are
+    // now paid in the seller's other shop.
     order.payment.extra.external = None;
     if let Some(earlier) = earlier {
         deposit::credit_from(draft, &ended, &mut order, earlier);
@@ -167,7 +169,7 @@ pub(crate) fn place_again(
 ) -> Arc<Order> {
     let mut lines = ended.lines.clone();
     for (line, offer) in lines.iter_mut().zip(offers) {
-        // If the order was paid before it was canceled, its units count as given back.
+        // Reset the refunded quantity, which is set if the old order was paid before it was canceled.
         line.extra.refunded_quantity = 0;
         offer.supply.allot(draft, id);
         if ended.is_from_level_1() {
@@ -202,8 +204,8 @@ pub(crate) fn place_again(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
-        // A transfer that moves here can still be reversed, so only an explicit
-        // commitment makes the order binding.
+        // A bank transfer carried over to the new order can still be reversed, so a reservation stays
+        // one unless its buyer explicitly committed to it.
         start: if ended.extra.is_reservation && ended.extra.committed_at.is_none() {
             Start::Reserved
         } else {

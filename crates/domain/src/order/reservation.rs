@@ -42,7 +42,8 @@ pub struct Reserve<C> {
 optional_fields! {
     /// The optional fields of a [`Reserve`].
     pub struct ReserveExtra {
-        /// The reservation is a short hold.
+        /// Whether the reservation gets an early deadline (a short hold) instead of the full time to
+        /// pay.
         #[since(ShortHolds)]
         pub is_short_hold: bool,
     }
@@ -61,7 +62,8 @@ impl<C> Reserve<C> {
         Self { command, extra: ReserveExtra { is_short_hold } }
     }
 
-    /// Returns how an order begins that this command places now.
+    /// Returns the kind of reservation that this command places: one with the full time to pay, or one
+    /// with an early deadline.
     fn start(&self, draft: &mut Draft<'_>) -> Start {
         if !self.extra.is_short_hold {
             return Start::Reserved;
@@ -177,7 +179,8 @@ impl Rule for OrderCommit {
         if self.expected_total.is_some_and(|seen| seen != total) {
             return Err(Refusal::PriceChanged { total });
         }
-        // A part payment also binds the buyer, but staff can reverse it, so the commitment is still recorded.
+        // Check `committed_at`, not whether the order is binding. A partial payment also binds the
+        // buyer, but staff can reverse it, so the commitment must still be recorded.
         if !order.extra.is_reservation || order.extra.committed_at.is_some() {
             return Ok(done(order));
         }

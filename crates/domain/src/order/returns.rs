@@ -235,7 +235,7 @@ pub(super) fn accept(
         PartialRefund { units, scrapped, amount, movement, reason, note: None }
             .apply(draft, &mut order);
         return if goes_on {
-            // A timer that has run out meanwhile is left to the next log entry.
+            // If the order's timer ran out while the return was open, let the next log entry run it.
             let due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
             draft.put(Order { due_at, ..order })
         } else {

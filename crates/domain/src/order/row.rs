@@ -111,7 +111,8 @@ impl Status {
     }
 }
 
-/// One pool with a quantity inside an order. Names and prices are copies from decision time.
+/// One line of an order: a quantity from one stock pool. Its name and price are copied when the order is
+/// placed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Line {
     /// Where the units come from.
@@ -141,7 +142,7 @@ optional_fields! {
         pub ships_from: Option<Date>,
         /// The product's stock keeping unit.
         pub sku: Option<String>,
-        /// The tax rate that its price includes.
+        /// The tax rate that the line's price includes, in basis points.
         pub tax_basis_points: u16,
         /// For a variant: its options.
         pub options: Options,
@@ -160,16 +161,17 @@ optional_fields! {
         pub kept_quantity: u32,
         /// An exchange added it to the order.
         pub is_from_exchange: bool,
-        /// The place that won it, in a draw that has a report.
+        /// The position in the draw that won this line, if that draw has a report.
         pub draw_place: Option<u32>,
         /// The line's own tax rate, kept while a shipping rule's rate overrides it.
         pub own_tax_basis_points: Option<u16>,
         /// Its sale was called off after its units had been shipped or handed over. This and the later
         /// fields are set from level 4 on.
         pub outlasts_call_off: bool,
-        /// Units that the buyer has withdrawn from, until staff decide.
+        /// The units that the buyer has withdrawn from buying, while staff have yet to decide about that
+        /// withdrawal.
         pub withdrawn_quantity: u32,
-        /// While a return is requested: staff let it go back although it is a final sale.
+        /// Whether staff allow the requested return of this line, although it is a final sale.
         pub is_return_granted: bool,
         /// Its pick-up instructions, unless they are the shop's. From level 7 on.
         pub pickup_instructions: Option<String>,
@@ -307,10 +309,11 @@ optional_fields! {
     pub struct OrderExtra {
         /// When the last attempt to pay began.
         pub confirmed_at: Option<Millis>,
-        /// The end of the hold, if it was extended only to check whether the buyer authorised the
-        /// payment.
+        /// The payment deadline, if it was extended only to ask the provider whether the buyer
+        /// authorised the payment.
         pub final_lookup_until: Option<Millis>,
-        /// Its position among the orders of its ticket, from 0. Orders of level 1 have none.
+        /// The order's position among those that the same log entry placed, from 0. Orders of feature
+        /// level 1 have none.
         pub position: Option<u16>,
         /// When it was paid. Read it with [`Order::paid_at`].
         pub paid_at: Option<Millis>,
@@ -333,24 +336,26 @@ optional_fields! {
         /// The return window promised to its buyer. This and the later fields are set from level 3
         /// on.
         pub return_window_ms: Option<i64>,
-        /// The units of each pool that exchanges took back.
+        /// The units that exchanges removed from the order, by pool.
         pub exchanged: Vec<(PoolId, u32)>,
-        /// Its lines as they were paid for, once an exchange has changed them.
+        /// The order's lines as they were paid for. Set only once an exchange has changed them.
         pub paid_lines: Vec<Line>,
         /// Its shipping fee is split across the tax rates of the shipped goods, unless they are
         /// free.
         pub is_fee_split: bool,
-        /// The country whose tax it has. This and the later fields are set from level 4 on.
+        /// The country whose tax applies to the order. This and the later fields are set from feature
+        /// level 4 on.
         pub tax_country: Option<CountryCode>,
         /// Its buyer was shown how to pay by transfer.
         pub is_transfer_asked: bool,
-        /// The shop offered the withdrawal function when it was placed.
+        /// Whether the shop let buyers declare a legal withdrawal when the order was placed.
         pub offers_withdrawal: bool,
         /// The buyer's statements of withdrawal, oldest first.
         pub withdrawals: Vec<Withdrawal>,
-        /// It had nothing left to ship when it moved on from `Paid`.
+        /// Whether the order had nothing left to ship when it left the status `Paid`.
         pub left_without_parcel: bool,
-        /// It was confirmed, until staff accepted a withdrawal or reported its delivery.
+        /// Whether the order was `Confirmed`, and was reopened because staff accepted a withdrawal or
+        /// reported its delivery.
         pub is_reopened: bool,
         /// The parcel changed or was canceled after a shipping label may have been printed.
         pub had_label: bool,
@@ -358,7 +363,8 @@ optional_fields! {
         pub is_label_outdated: bool,
         /// See [`Concern::CalledOff`].
         pub is_listed_by_call_off: bool,
-        /// The period for a withdrawal, once the goods have arrived. From level 5 on.
+        /// The legal period for withdrawing from the purchase, set once the goods have arrived. From
+        /// feature level 5 on.
         pub withdrawal_period: Option<WithdrawalPeriod>,
         /// A timer confirmed it, and nobody had reported its arrival. From level 5 on.
         pub is_confirmed_unreported: bool,
@@ -366,8 +372,9 @@ optional_fields! {
         pub is_reservation: bool,
         /// When its buyer committed to the reservation and its current total, without paying.
         pub committed_at: Option<Millis>,
-        /// During a [short hold](super::short_hold): the deadline that applies once it ends. This and the
-        /// later fields are set from level 6 on.
+        /// While the reservation has an early deadline (a [short hold](super::short_hold)): the full
+        /// payment deadline that applies afterwards. This and the later fields are set from feature
+        /// level 6 on.
         pub full_pay_by: Option<Millis>,
         /// The log entry that last made the reservation binding. Read it with [`Order::bound`].
         pub bound: Option<Stamp>,
@@ -377,20 +384,24 @@ optional_fields! {
         pub delivered_at: Option<Millis>,
         /// When its address was last replaced.
         pub readdressed_at: Option<Millis>,
-        /// When staff marked it as being packed. Exports mark it too, so read it with
-        /// [`packed_at`](crate::label::packed_at).
+        /// When staff marked the order as being packed. An export for shipping labels can also mark it,
+        /// so read the time with [`packed_at`](crate::label::packed_at).
         pub packed_at: Option<Millis>,
-        /// When staff last removed that mark, which voids all exports until then.
+        /// When staff last removed the order's mark as being packed. Earlier exports for shipping labels
+        /// no longer count for it.
         pub unpacked_at: Option<Millis>,
         /// The buyer's request to cancel it while it was being packed.
         pub cancellation: Option<CancellationRequest>,
-        /// How often a new address has moved its deposit to another tax country.
+        /// How often a change of address has moved the order's partial payments to another tax country.
         pub deposit_moves: u8,
-        /// Once the deposit may move no more: the tax country in which it stays while the order is unpaid.
+        /// The tax country in which the order's partial payments stay booked while it is unpaid. Set
+        /// once `deposit_moves` has reached its limit.
         pub deposit_country: Option<Option<CountryCode>>,
-        /// The number that it had before a restore lost it. Read it with [`Order::number`].
+        /// The number that the order had before it was lost in a restore and entered again. Read it with
+        /// [`Order::number`].
         pub kept_number: Option<OrderNumber>,
-        /// If it was a mistaken attempt to enter a lost order: the order that has taken its number.
+        /// If staff re-entered this order by mistake for one that a restore had lost: the order that has
+        /// since taken over its number.
         pub replaced_by: Option<OrderId>,
         /// When it was last exported for a label. This and the later fields are set from level 7 on.
         pub exported_at: Option<Millis>,
@@ -400,7 +411,7 @@ optional_fields! {
         pub staff_note: Option<BuyerText>,
         /// See [`Concern::Postponed`].
         pub is_postponed_while_packed: bool,
-        /// When something was last noted on it.
+        /// When staff last added a note to the order.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
     }
@@ -415,7 +426,8 @@ pub enum Concern {
     LabelOutdated,
     /// Its sale was called off after staff had handed it over.
     CalledOff,
-    /// The provider holds one of its refunds for lack of balance.
+    /// The payment provider is holding one of the order's refunds, because the shop's balance there is
+    /// too low.
     RefundHeld,
     /// Its buyer has asked to cancel it while it is being packed. From level 6 on.
     CancellationRequested,
@@ -464,7 +476,7 @@ impl Concern {
 pub struct ShippingFee {
     /// Minor units.
     pub amount: i64,
-    /// The tax rate that it includes.
+    /// The tax rate that the fee includes, in basis points.
     pub tax_basis_points: u16,
 }
 
@@ -593,8 +605,8 @@ impl Order {
             && self.paid_at().is_none()
             && self.payment.captures.is_empty()
             && self.payment.deposit() == 0
-            // A reinstatement moves the money to the new order, so check
-            // `bound` for an earlier binding payment.
+            // Reinstating an order moves its money to the new order, so only `bound` still shows whether
+            // a payment had made it binding.
             && (self.extra.reinstated_as.is_none() || self.extra.bound.is_none())
     }
 
@@ -603,9 +615,9 @@ impl Order {
         self.status == Status::PaymentPending && self.is_uncommitted()
     }
 
-    /// Returns the log entry that made the order binding, or `None` for a mere reservation. A
-    /// reservation that became binding at feature level 5 has the right time, but the revision of its
-    /// placing.
+    /// Returns the log entry that made the order binding, or `None` if it is still only a reservation.
+    /// For a reservation that became binding at feature level 5, the time is correct, but the revision
+    /// is that of the order's creation.
     pub fn bound(&self) -> Option<Stamp> {
         if !self.extra.is_reservation {
             return Some(self.ticket);
@@ -698,27 +710,27 @@ impl KeyPart for Status {
 }
 
 indexes! {
-    /// All orders, by ticket.
+    /// All orders, in the order in which they were placed.
     OrdersByTicket(1030, "orders_by_ticket", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
-    /// A customer's orders, by ticket.
+    /// A customer's orders, in the order in which they were placed.
     OrdersByCustomer(1031, "orders_by_customer", IndexKind::Appended { term_bytes: 16 }):
         (UserId, Revision, OrderId);
-    /// Orders with a line on a pool, by ticket.
+    /// The orders that have a line from a pool, in the order in which they were placed.
     OrdersByPool(1032, "orders_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, OrderId);
-    /// Orders with a line on a pool that an exchange added, by ticket. These keys arrive out of
-    /// order, so they cannot be appended.
+    /// The orders that got a line from a pool through an exchange, by creation revision. These keys
+    /// arrive out of order, so an append-only index cannot hold them.
     ExchangedOrdersByPool(1122, "exchanged_orders_by_pool", IndexKind::Stored):
         (PoolId, Revision, OrderId);
-    /// Open orders, by status and ticket.
+    /// Open orders, by status and creation revision.
     LiveOrders(1033, "live_orders", IndexKind::Live): (Status, Revision, OrderId);
-    /// Orders that ended, by status and ticket.
+    /// Orders that have ended, by status and creation revision.
     EndedOrders(1034, "ended_orders", IndexKind::Stored): (Status, Revision, OrderId);
-    /// Open orders on a pool, by status and ticket.
+    /// The open orders of a pool, by status and creation revision.
     LiveOrdersByPool(1035, "live_orders_by_pool", IndexKind::Live):
         (PoolId, Status, Revision, OrderId);
-    /// Orders on a pool that ended, by status and ticket.
+    /// The ended orders of a pool, by status and creation revision.
     EndedOrdersByPool(1036, "ended_orders_by_pool", IndexKind::Stored):
         (PoolId, Status, Revision, OrderId);
     /// Unpaid orders on a pool, by the end of their hold.
@@ -730,20 +742,24 @@ indexes! {
     /// Open orders, which a node reads at startup.
     OngoingOrders(1040, "ongoing_orders", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
-    /// Orders with money that is owed to the customer and not confirmed as refunded, by ticket.
+    /// Orders with money that is owed to the customer and not yet confirmed as refunded, by creation
+    /// revision.
     OrdersOwed(1102, "orders_owed", IndexKind::Stored): (Revision, OrderId);
-    /// Orders whose payment is under review, by ticket.
+    /// Orders whose payment is under review, by creation revision.
     OrdersToReview(1103, "orders_to_review", IndexKind::Stored): (Revision, OrderId);
     /// Orders by the [`charge_key`] of their Stripe captures, because Stripe's refunds and disputes
     /// carry none of our ids.
     OrdersByCharge(1104, "orders_by_charge", IndexKind::Stored): (u128, OrderId);
-    /// A customer's orders for which the shop owes money, or will if their provider took it.
+    /// A customer's orders for which the shop owes a refund, or will owe one if the payment provider
+    /// turns out to have taken the money.
     OwedByCustomer(1105, "owed_by_customer", IndexKind::Stored): (UserId, OrderId);
-    /// Orders that are listed for staff, by the number of the [`Concern`] and by ticket.
+    /// Orders that need the attention of staff, by the number of the [`Concern`] and by creation
+    /// revision.
     OrdersByConcern(1127, "orders_by_concern", IndexKind::Stored): (u8, Revision, OrderId);
-    /// Like [`OngoingOrders`], for those that are open again, and so cannot be appended.
+    /// Orders that had ended and were reopened. They cannot be added to the append-only
+    /// [`OngoingOrders`], so a node also reads this index at startup.
     ReopenedOrders(1128, "reopened_orders", IndexKind::Stored): (Revision, OrderId);
-    /// Paid orders on a pool that have not left, each with the number of its units there.
+    /// The paid, unshipped orders of a pool, each with the number of its units from that pool.
     UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
     /// Orders that await a bank transfer, by their deadline.
     AwaitedTransfers(1136, "awaited_transfers", IndexKind::Live): (Millis, OrderId);

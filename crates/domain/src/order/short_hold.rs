@@ -1,14 +1,17 @@
-//! Short holds: reservations that expire early unless their buyer goes on. From level 6 on.
+//! Short holds: reservations that expire early unless their buyer proceeds with the purchase. From
+//! feature level 6 on.
 //!
 //! A shop that takes bank transfers gives days to pay, and an idle click should not hold a unit for that
-//! long. During a short hold, `pay_by` is the early deadline, and the order keeps the full one beside it.
+//! long. During a short hold, `pay_by` is the early deadline, and the order stores the full deadline
+//! separately.
 
 use super::row::{Order, Status};
 use crate::draft::Draft;
 use crate::extension::lazy;
 use crate::journal::event::Event;
 
-/// How long a short hold lasts after a turn from a first-come waitlist, which may come at night.
+/// How long a short hold lasts if the order came from a first-come waitlist, because a buyer's turn may
+/// come at night.
 pub const TURN_HOLD_MS: i64 = 24 * 3_600_000;
 
 /// Whether a new order binds its buyer.
@@ -18,7 +21,8 @@ pub(crate) enum Start {
     Binding,
     /// It is a reservation with the full time to pay.
     Reserved,
-    /// It is a reservation that expires after this many milliseconds, unless its buyer goes on.
+    /// The order is a reservation that expires after this many milliseconds, unless its buyer proceeds
+    /// with the purchase.
     ShortHold(i64),
 }
 

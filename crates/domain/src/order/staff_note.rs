@@ -18,8 +18,8 @@ impl StaffNoteSet {
     }
 }
 
-/// A new note gives the order a new version, so that a batch which was confirmed without it leaves the
-/// order out.
+/// Sets or removes the private staff note. A new note increments the order's version, so that a batch
+/// action which staff confirmed before seeing the note skips the order.
 impl Rule for StaffNoteSet {
     const SINCE: Level = Feature::OrderDesk.level();
 

@@ -1,5 +1,5 @@
-//! Refunds by staff, whole or in part. Money and goods are separate facts: a refund names an amount,
-//! units, both, or neither for all that is left.
+//! Full and partial refunds by staff. Money and goods are handled separately: a refund names an amount,
+//! units or both. If it names neither, it covers all that is left.
 
 use std::sync::Arc;
 
@@ -49,8 +49,8 @@ impl Rule for OrderRefund {
             surplus = order.payment.unmarked_surplus();
         }
         if is_money_only && self.amount.is_some() && self.amount == surplus {
-            // Clients written for release 0.4.0 request the refund of a surplus.
-            // It is already owed, so add nothing.
+            // Clients written for release 0.4.0 explicitly request the refund of an overpayment. That
+            // money is already owed to the buyer, so add no second refund.
             order.payment.extra.surplus = None;
             order.payment.extra.is_surplus_known = knows_level_5;
             return Ok(done(draft.put(order)));
@@ -109,7 +109,8 @@ fn refund(
         return Err(Refusal::TooManyRefunds);
     }
 
-    // A parcel that is lost, or goods that the buyer has kept, do not come back.
+    // Determine whether the units are back with the shop. Those in a lost parcel, or kept by the buyer,
+    // are not.
     let is_back = match status {
         Status::Shipping | Status::Confirmed => false,
         Status::Delivered | Status::ReturnRequested => order.has_arrived() || !is_exact_refund,
@@ -174,7 +175,8 @@ fn requested(
     }
     if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
         if promised > 0 {
-            // Ending the order would refund more than staff asked for.
+            // A failed refund is still owed, so ending the order now would refund more than staff asked
+            // for.
             return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
         }
         // All the money is refunded, so take back all units too: the order must not ship.

@@ -1,8 +1,9 @@
-//! Where the units come from for an order that staff reinstate, enter again or exchange.
+//! Finds the units for an order that staff reinstate, re-enter after a restore, or change by an
+//! exchange.
 //!
-//! The order's sale may have closed, and a closed sale has returned its unsold units to the product's
-//! general stock. They are then moved back to the sale, so that the order counts there. If staff choose so,
-//! units can be moved from another sale of the product in the same way.
+//! The order's sale may have closed, and returned its unsold units to the product's general stock. They
+//! are then moved back to the sale, so that the order counts there. If staff choose so, units can be
+//! moved from another sale of the product in the same way.
 
 use std::collections::BTreeMap;
 
@@ -54,8 +55,9 @@ impl Supply {
         Self { source: PoolId::Product(self.product), ..self }
     }
 
-    /// Returns the supply from another sale of the product, if this one lacks the units and such a sale can
-    /// spare them. `promised` is the first day of shipping that the buyer was told.
+    /// Returns a supply from another sale of the product, if this supply lacks the units and such a sale
+    /// can spare them. Otherwise returns `self`. `promised` is the first day of shipping that the buyer
+    /// was told.
     pub(super) fn or_from_other_sale(self, draft: &mut Draft<'_>, promised: Option<Date>) -> Self {
         if require_available(draft, [self], Waitlist::ComesFirst).is_ok() {
             return self;

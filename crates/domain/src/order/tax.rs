@@ -12,7 +12,7 @@ use super::row::{Line, Order};
 use crate::kernel::id::RefundId;
 use crate::payment::facts::RefundStatus;
 
-/// 100 %.
+/// A tax rate of 100 %, in basis points.
 const WHOLE: i128 = 10_000;
 
 /// Gross amounts by their tax rate, in basis points.
@@ -182,7 +182,7 @@ impl Order {
         let mut failed = ByRate::new();
         let mut parts = Vec::new();
         for refund in refunds {
-            // A refund without units first covers the units whose refund failed.
+            // A refund that names no units is attributed first to the units whose earlier refund failed.
             let named =
                 extra.refunded_units.iter().find(|it| it.0 == refund.id).map(|it| it.1.clone());
             let named = named.unwrap_or_else(|| mem::take(&mut failed));

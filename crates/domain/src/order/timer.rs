@@ -32,7 +32,8 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
         Status::Paid | Status::Shipping | Status::ReturnRequested
             if draft.has(Feature::OrderDetails) && stay_ms(draft, &order).is_none() =>
         {
-            // The timer was switched off while the order waited for it.
+            // The timer for this status was turned off in the settings after it was scheduled, so clear
+            // it.
             draft.put(Order { due_at: None, ..order });
         }
         Status::PaymentPending if hold::extend(draft, &order) || closing::extend(draft, &order) => {
@@ -52,7 +53,8 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
         },
         Status::Shipping => drop(enter(draft, order, Status::Delivered, true)),
         Status::Delivered => {
-            // The period of an order that was delivered before level 5 may not have been counted yet.
+            // An order that was delivered before feature level 5 may have no withdrawal period yet, so
+            // compute it now.
             let mut order = order;
             period::apply(draft, &mut order);
             if order.due_at.is_some_and(|at| draft.now() < at) {

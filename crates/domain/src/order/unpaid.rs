@@ -77,20 +77,22 @@ pub(crate) fn pools(view: &dyn RowSource) -> Vec<PoolId> {
 /// pool.
 pub(crate) fn may_be_refilled(view: &dyn RowSource, pool: PoolId, now: Millis) -> bool {
     if matches!(pool, PoolId::Product(_)) {
-        // A closing sale returns its leftover to the product, and so do expiring orders of a closed
-        // sale.
+        // A product's pool can always be refilled: it gets the unsold units of a sale that closes, and
+        // those of a closed sale's expiring orders.
         return true;
     }
     let held = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let held = view.scan::<HoldsDue>(held, (pool, now, OrderId::new(u128::MAX)), 1);
-    // Returns free units too. The index has no due time, so assume that any requested return is due.
+    // An accepted return also frees units. The index has no due time, so assume that any requested
+    // return is due.
     let status = Status::ReturnRequested;
     let first = (pool, status, REVISIONS.0, OrderId::new(0));
     let last = (pool, status, REVISIONS.1, OrderId::new(u128::MAX));
     !held.is_empty() || !view.scan::<LiveOrdersByPool>(first, last, 1).is_empty()
 }
 
-/// The most orders scanned: more than the sweep and the catch-up can end before a command.
+/// The most open orders of one customer that are scanned. It exceeds the number that due timers can end
+/// before a command in the same log entry.
 const OPEN_MAX: usize = 2_000;
 
 /// Returns whether a customer has an open order that the shop may have to reach them about.

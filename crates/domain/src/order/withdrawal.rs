@@ -1,5 +1,5 @@
-//! Withdrawal from the contract. A statement is always recorded. It takes effect at once where that
-//! needs no judgement, and otherwise holds the order until staff decide.
+//! A buyer's legal withdrawal from a purchase. The declaration is always recorded. It takes effect at
+//! once if that needs no judgement; otherwise the order waits until staff decide.
 
 use std::sync::Arc;
 
@@ -95,7 +95,8 @@ impl OrderWithdraw {
                 places::note_withdrawal_by_staff(draft, line, removes);
             }
         }
-        // The acknowledgement is the only mail.
+        // Suppress the usual mails, because the acknowledgement of the withdrawal is the only one that
+        // the buyer gets.
         let mut order =
             Arc::unwrap_or_clone(draft.quietly(|draft| apply(draft, order, units, effect)));
         let is_repeat = draft.has(Feature::LegalPeriods)

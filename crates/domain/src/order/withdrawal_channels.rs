@@ -44,8 +44,8 @@ impl Rule for WithdrawalRecord {
     }
 }
 
-/// The code is checked first, so that nobody learns anything about an order without it. It is used up only by
-/// a statement that is accepted.
+/// Records a withdrawal that is authorised by a mailed code. The code is checked first, so that nobody
+/// learns anything about an order without it. It is used up only if the withdrawal is accepted.
 impl Rule for WithdrawalByCode {
     const SINCE: Level = Feature::LegalPeriods.level();
 

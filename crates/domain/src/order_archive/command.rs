@@ -12,9 +12,9 @@ use crate::kernel::version::Versioned;
 pub struct ArchiveCommit {
     /// The file.
     pub file: FileId,
-    /// Its orders by ticket, each with the version that was written.
+    /// The orders in the file, oldest first, each with the version that was written.
     pub orders: Vec<(OrderId, u64)>,
-    /// Its rows of the journal, which must be the oldest.
+    /// The journal rows in the file, which must be the oldest ones in the state.
     pub journal: Vec<Revision>,
 }
 

@@ -56,13 +56,15 @@ pub struct ArchiveFile {
 pub struct ArchivedOrder {
     /// The order.
     pub id: OrderId,
-    /// The only customer who may learn that it existed.
+    /// The order's customer. No other customer may learn that the order existed.
     pub customer: UserId,
     /// Number of the file that has it.
     pub file: u64,
-    /// Units that stay in the customer's usage, because their sale was not closed (S5).
+    /// The units that still count towards the customer's limit in each sale, because that sale had not
+    /// closed (invariant S5).
     pub counted: Vec<(SaleId, u32)>,
-    /// Ticket and position of its number, if it has one.
+    /// The order's number, if it has one: the revision that placed it, and its position in that log
+    /// entry.
     pub number: Option<(Revision, u16)>,
 }
 
@@ -78,9 +80,9 @@ indexes! {
 pub struct CarryForward {
     /// The pool.
     pub pool: PoolId,
-    /// Its balances after the last archived movement (S1, S2).
+    /// The pool's stock balances after the last archived movement (invariants S1 and S2).
     pub opening: Balances,
-    /// Sold units in archived orders (S4).
+    /// The sold units in the pool's archived orders (invariant S4).
     pub sold: u64,
 }
 

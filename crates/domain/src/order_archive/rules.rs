@@ -26,7 +26,8 @@ impl Rule for ArchiveCommit {
         let previous = draft.get::<ArchiveFile>(number.saturating_sub(1));
         let is_free = draft.get::<ArchiveFile>(number).is_none();
         field::require(is_free && (number == 1 || previous.is_some()), "/file", "invalid")?;
-        // Reading the base is safe, because the sweep changes neither finished orders nor the journal.
+        // Reading the state from before this decision is safe, because the timers that ran before the
+        // command change neither finished orders nor the journal.
         let Contents { orders, journal } = removable(draft.base(), self, draft.now())?;
 
         let mut file = ArchiveFile {

@@ -12,20 +12,21 @@ use crate::payment::row::RefundState;
 use crate::payment::transfer_checks::purchase;
 use crate::view::{RowSource, View as _};
 
-/// The most order lines in one file. Each takes up to four changes to remove, and purchases wait
-/// meanwhile.
+/// The most order lines in one archive file. Removing a line takes up to four row changes, and purchases
+/// wait meanwhile.
 pub const LINES_MAX: usize = 250;
-/// Movements in one file, unless a single log entry made more.
+/// The most stock movements in one archive file, unless a single log entry made more.
 pub const MOVEMENTS_MAX: usize = 500;
 /// The most orders that one step of a search examines.
 const LOOKED_AT_MAX: usize = 1_000;
-/// Cutoffs move once an hour, so that a quiet shop does not get a file for each order.
+/// The archiving cutoff advances once an hour, so that a quiet shop does not get a separate file for
+/// each order.
 const CUTOFF_STEP_MS: i64 = 60 * 60 * 1_000;
 
 /// The rows of one file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Contents {
-    /// By ticket.
+    /// The orders, in the order in which they were placed.
     pub orders: Vec<Arc<Order>>,
     /// Sorted by revision. These rows hold only movements.
     pub journal: Vec<Arc<Journal>>,
@@ -99,8 +100,8 @@ impl Search {
                 self.next = Some(*place);
                 break;
             }
-            // Orders that are linked by reinstating leave together, because each is checked against the
-            // transfers of the others.
+            // Archive an order only together with the orders that it reinstates or that reinstate it,
+            // because each is checked against the bank transfers of the others.
             if purchase(view, &order).iter().all(|it| is_finished(it, cutoff)) {
                 lines = with_it;
                 found.push(order);
@@ -127,14 +128,14 @@ pub(super) fn old_journal(view: &dyn RowSource, now: Millis) -> Vec<Arc<Journal>
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
     let cutoff = cutoff(view, now, retention_ms);
     let marks = view.retention();
-    // Once both retention marks have passed a row, it never changes again.
+    // A journal row never changes again once retention has removed both its receipt and its events.
     let is_old = |row: &Arc<Journal>| {
         row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.events)
     };
     let mut found = Vec::new();
     let mut movements = 0_usize;
     let mut next = Revision::new(0);
-    // One by one, because a single row may have thousands of movements.
+    // Read the rows one at a time, because a single row may have thousands of movements.
     while let Some(row) = view.rows::<Journal>(next, 1).pop().filter(is_old) {
         movements = movements.saturating_add(row.movements.len());
         if movements > MOVEMENTS_MAX && !found.is_empty() {

@@ -1,4 +1,5 @@
-//! Records and reads a buyer's attempts to pay in the other shop. What follows from them is in `grace`.
+//! Records and reads a buyer's attempts to pay in the seller's other shop. The module `grace` decides
+//! how much extra time they earn.
 
 use super::link::{LinkAttempt, LinkCall, LinkState, PaymentLink};
 use super::row::Payment;
@@ -29,8 +30,9 @@ impl Payment {
             || external.has_flagged_payment()
     }
 
-    /// Stores or removes the attempt at a link, whose `state` and attempt were reported in the response to
-    /// `call`. Closing a link interrupts its attempt, which stays interrupted while the link is closed.
+    /// Stores the buyer's payment attempt at a link, or removes it if none is `reported`. `state` and
+    /// `reported` come from the other shop's response to `call`. Closing a link marks its attempt as
+    /// interrupted, which it stays while the link is closed.
     pub(super) fn record_attempt(
         &mut self,
         (number, call): (u32, LinkCall),

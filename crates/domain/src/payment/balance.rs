@@ -11,7 +11,8 @@ use crate::kernel::value::Millis;
 /// The most transfers that one order records, reversed ones included.
 pub const TRANSFERS_MAX: usize = 20;
 
-/// What staff have recorded for one order, and where that money is now. Amounts are in minor units.
+/// The bank transfers that staff have recorded for one order, and how that money was applied. Amounts
+/// are in minor units.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Balance {
     /// In the order in which they were recorded.
@@ -26,7 +27,7 @@ pub struct Balance {
     pub carried_over: i64,
 }
 
-/// One entry in a balance.
+/// One bank transfer that was recorded for an order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Transfer {
     /// In minor units of the order's currency.
@@ -46,7 +47,7 @@ pub enum TransferStatus {
     Received,
     /// Staff had recorded it by mistake, so it does not count.
     Reversed,
-    /// It is the money of the order that this one reinstates.
+    /// The money was carried over from the ended order that this order reinstates.
     CarriedOver,
 }
 

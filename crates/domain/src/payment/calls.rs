@@ -10,8 +10,8 @@ use crate::payment::refunds::next_to_send;
 use crate::payment::row::Call;
 use crate::view::View as _;
 
-/// A confirmation starts at least this long before the hold of its order ends, so that most calls are
-/// over by then.
+/// A call that takes the money must start at least this long before the order's payment deadline, so
+/// that most calls have finished by then.
 pub const LAST_START_MS: i64 = 25_000;
 /// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
@@ -29,7 +29,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         };
         let had = before.and_then(wanted);
         let has = wanted(now);
-        // Each refund starts with no failed attempts. Level 1 keeps the effect unless the call changes.
+        // Replace the outbox entry when the next refund changes too, so that each refund starts with no
+        // failed attempts. Feature level 1 replaces it only if the call changes.
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
         if call_of(had) != call_of(has) || (is_other && draft.has(Feature::ProviderReports)) {
@@ -42,8 +43,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
             continue;
         };
         let is_level_1 = !draft.has(Feature::ProviderReports);
-        // Only nodes of release 0.1.0 read `not_after`, because a hold may be extended after the
-        // call was decided.
+        // Set `not_after` only at feature level 1, for nodes of release 0.1.0. Later releases ignore it,
+        // because the payment deadline may be extended after the call was queued.
         let confirms = is_level_1 && matches!(call, Call::Confirm { .. });
         let not_after = if confirms { pay_by.map(|end| end.plus(-LAST_START_MS)) } else { None };
         // A lookup needs to know when the call that it investigates was started.

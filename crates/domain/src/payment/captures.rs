@@ -1,4 +1,5 @@
-//! Adds captures to a payment, and requests the refund of those that pay for nothing.
+//! Adds captures (money received) to a payment, and requests a refund of those that do not pay for the
+//! order.
 
 use super::events::publish_refund;
 use super::facts::RefundReason;
@@ -103,7 +104,8 @@ impl Payment {
         self.replace_references(|_| None);
     }
 
-    /// Replaces each of those references with what `replace` returns for it.
+    /// Replaces each bank reference that staff entered, in the transfers and in the names of captures,
+    /// with what `replace` returns for it. A capture gets its default name if that is `None`.
     pub(crate) fn replace_references(&mut self, replace: impl Fn(&BuyerText) -> Option<BuyerText>) {
         for transfer in self.extra.balance.iter_mut().flat_map(|it| &mut it.transfers) {
             transfer.reference = transfer.reference.as_ref().and_then(&replace);

@@ -122,7 +122,8 @@ fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Res
         && command.amount == order.total
         && command.reference.is_none()
     {
-        // The provider's callback was faster than the buyer's browser: it is the same attempt.
+        // The provider's callback has already started this payment attempt, before the buyer's browser
+        // confirmed it. Do not start another.
         order.payment.extra.is_unconfirmed = false;
         return Ok(Done::Order(draft.put(order)));
     }
@@ -142,7 +143,8 @@ fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Res
         field::require(command.reference.is_none(), "/payment_key", "invalid")?;
     }
     if method.reference.is_none() {
-        // The provider is still creating its object.
+        // The provider has not finished creating its payment object, so the payment has no reference
+        // yet.
         return Err(Refusal::PaymentMethodMissing);
     }
     start_attempt(draft, &mut order);

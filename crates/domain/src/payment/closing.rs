@@ -16,9 +16,11 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::EffectId;
 use crate::order::row::{Order, Status};
 
-/// How much longer an order is held, each time that its timer finds it paid for another total.
+/// How much an order's deadline is extended each time that it is due while its payment link was paid for
+/// a different total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
-/// How much longer an order is held, each time that its timer finds no attempt to close its link.
+/// How much an order's deadline is extended each time that it is due before the first attempt to close
+/// its payment link.
 const BACKLOG_STEP_MS: i64 = 60_000;
 
 /// If the order is unpaid and has a payment link that may still be paid, starts to close the link,
@@ -55,9 +57,9 @@ fn close_wait_ms(draft: &mut Draft<'_>) -> i64 {
     ANSWER_WAIT_MS.max(draft.settings().confirm_grace_ms.saturating_mul(2))
 }
 
-/// Postpones the end of a due order until the other shop has had its full time to close the link. That
-/// time counts from our first attempt, so a backlog on our side frees no unit. Returns `false` if the
-/// order must end now.
+/// Postpones the end of a due order until the other shop has had its full time to close the payment
+/// link. That time counts from our first attempt, so that a backlog on our side cannot release the units
+/// early. Returns `false` if the order must end now.
 pub(crate) fn await_close(draft: &mut Draft<'_>, order: &Order) -> bool {
     if !draft.has(Feature::LinkCloseWait) || armed(Bug::BacklogFreesUnits) {
         return false;

@@ -18,7 +18,7 @@ pub struct PaymentSelect {
     pub order: OrderId,
     /// Who is to take the money.
     pub provider: Provider,
-    /// Whether the provider has to create an object first.
+    /// Whether the provider must create an object for the payment before the buyer can confirm it.
     pub two_phase: bool,
     /// What the buyer's browser already got from the provider; 1..=200 characters.
     pub reference: Option<String>,
@@ -68,11 +68,11 @@ pub enum Settlement {
         /// Which attempt.
         attempt: u32,
     },
-    /// The provider has an object for the payment now.
+    /// The provider has created its object for the payment.
     Created {
         /// The provider's id for the payment; 1..=200 characters.
         reference: String,
-        /// What the buyer's browser needs.
+        /// The secret that the buyer's browser needs to talk to the provider.
         client_secret: Option<Sealed>,
     },
     /// A lookup at the provider found nothing new.
@@ -86,7 +86,8 @@ pub enum Settlement {
     },
 }
 
-/// `POST /v1/admin/orders/{id}/settlements`, and what the leader heard from providers.
+/// Records the result of a payment, from `POST /v1/admin/orders/{id}/settlements` or from a provider's
+/// response to the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentSettle {
     /// The payment's order.
@@ -95,7 +96,8 @@ pub struct PaymentSettle {
     pub settlement: Settlement,
 }
 
-/// `POST /v1/admin/orders/{id}/settlements`, with more than a reference.
+/// Records a bank transfer, for a request to `POST /v1/admin/orders/{id}/settlements` that has more
+/// fields than a reference.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TransferRecord {
     /// The order that the money is for.
@@ -108,7 +110,7 @@ pub struct TransferRecord {
     pub received_at: Option<Millis>,
     /// Whether another amount than the total is accepted.
     pub accept_difference: bool,
-    /// Whether it is recorded, and owed back, if the order awaits no payment.
+    /// Whether to record the money even if the order no longer awaits payment. It must then be refunded.
     pub late: bool,
 }
 
@@ -236,15 +238,16 @@ pub enum ProviderReport {
         /// The provider's id for that object.
         reference: String,
     },
-    /// The buyer has begun to pay, and is at their bank or in a wallet. This and the next are from level 6
-    /// on.
+    /// The buyer has begun to pay, and is on their bank's page or in a wallet app. From feature level 6
+    /// on, as is `Outdated`.
     UnderWay,
     /// The provider's object for the payment has an old delivery address, so the buyer needs a new one.
     Outdated {
         /// The provider's id for that object.
         reference: String,
     },
-    /// The final lookup has failed, so it is unknown whether the buyer authorised the payment in time.
+    /// The last lookup before the order expires has failed, so it is unknown whether the buyer
+    /// authorised the payment in time.
     Unanswered,
     /// A charge with all its disputes, oldest first. From level 7 on.
     Disputes {

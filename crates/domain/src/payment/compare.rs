@@ -1,7 +1,7 @@
-//! Brings an order in line with a report of the other shop. From level 5 on.
+//! Updates an order to match a report from the seller's other shop. From feature level 5 on.
 //!
-//! A report moves its link to the phase that fits both states. The review then follows from
-//! [`mismatch`], whatever happened before.
+//! A report moves its payment link to the phase that fits the states of both shops. [`mismatch`] then
+//! determines whether staff must review the order, regardless of earlier reports.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::settings::row::SettingsExtra;
 use crate::stock::movements::{Cause, free_units_of, pool_of, shift};
 use crate::stock::row::Reason;
 
-/// After this many failed links, no other is made until the buyer asks again.
+/// After this many payment links have failed, no new one is created until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
 
 /// Records the external shop's report about a payment link, and pays, confirms or ends the order,
@@ -102,8 +102,9 @@ pub(super) fn apply(
     Ok(end_or_continue(draft, order))
 }
 
-/// Mails a buyer whose authorised payment has failed, and lets its review open again if staff had
-/// closed it. The order keeps its units and its link, so that the buyer can pay again.
+/// Mails a buyer whose authorised payment has failed, and allows the `AwaitingCapture` review to open
+/// again if staff had closed it. The order keeps its units and its payment link, so that the buyer can
+/// pay again.
 fn report_failed_authorization(draft: &mut Draft<'_>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.accepted.retain(|it| it.review != Review::AwaitingCapture);
@@ -195,11 +196,12 @@ fn next_phase(
     let stays_open = attempt.is_some_and(|it| grace::stays_open(order, number, it));
     match (link.phase, state) {
         (Phase::Moved, _) => Phase::Moved,
-        // A sold order keeps its link. If that is no longer paid, staff decide in a review.
+        // A link that paid for a sold order stays `Paid`. If the other shop no longer shows it as paid,
+        // staff decide in a review.
         (phase, _) if phase.pays() && order.status.is_sold() => Phase::Paid,
         // The flagged link was refunded. If it is paid or restored again, it will be flagged again.
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
-        // Staff have corrected the total there, or the rest of the money has arrived.
+        // Staff have corrected the total in the other shop, or the rest of the money has arrived.
         (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
             if is_disputed && is_right =>
         {
@@ -220,7 +222,8 @@ fn next_phase(
             Phase::Offered
         }
         (Phase::Offered, LinkState::Open) if is_right => Phase::Offered,
-        // A gateway may add its fee when the buyer pays. That total is compared once it is paid.
+        // Tolerate a different total while the buyer is paying, because a payment gateway may add its
+        // fee. The total is compared once the link is paid.
         (Phase::Offered, LinkState::Open) if attempt.is_some() => Phase::Offered,
         (_, LinkState::Open | LinkState::OnHold) if stays_open => Phase::Offered,
         // The buyer has the bank details, and may have sent the money already.

@@ -17,22 +17,25 @@ use crate::order::lifecycle::{self, note_binding};
 use crate::order::row::{Order, Status};
 use crate::order::short_hold;
 
-/// How often a new address moves a deposit to another tax country. Each move books two corrections for
-/// each transfer, and a buyer can repeat it at will.
+/// The most times that a change of address moves an order's partial payments to another tax country.
+/// Each move books two corrections for each transfer, and a buyer could otherwise repeat it at will.
 const DEPOSIT_MOVES_MAX: u8 = 3;
 
-/// The route through which staff record money. It decides the events, as each has its own manual.
+/// The API route through which staff record money. It determines which events are published, because the
+/// two routes are documented differently.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Route {
-    /// `payment.paid` has the money that the order lacked, and `payment.received` all other money.
+    /// The `transfers` route: `payment.paid` reports the amount that the order still lacked, and
+    /// `payment.received` reports all other money.
     Transfers,
-    /// `payment.paid` has the whole amount, and a further payment is a `payment.duplicate_capture`.
+    /// The `settlements` route: `payment.paid` reports the whole amount, and a further payment is
+    /// reported as `payment.duplicate_capture`.
     Settlements,
 }
 
 impl Route {
-    /// Returns the route whose events `settlements` has. At feature level 5, they are those of
-    /// `transfers`.
+    /// Returns the route whose events are published for a request to `settlements`. At feature level 5,
+    /// that is `Transfers`.
     pub(super) fn of_settlements(draft: &Draft<'_>) -> Self {
         if draft.has(Feature::CheckedTransfers) { Self::Settlements } else { Self::Transfers }
     }
@@ -132,7 +135,8 @@ pub(crate) fn pay_in_full(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     pay_when_covered(draft, order, Route::Transfers)
 }
 
-/// Does the work of [`pay_in_full`], with the events of `route`.
+/// Marks an order as paid whose transfers cover its total, as [`pay_in_full`] describes, and publishes
+/// the events of `route`.
 fn pay_when_covered(draft: &mut Draft<'_>, mut order: Order, route: Route) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
     pay(draft, order, paid_at.unwrap_or(draft.now()), route)
@@ -159,8 +163,9 @@ pub(crate) fn pay_if_covered(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Or
     }
 }
 
-/// Counts that an unpaid order is about to get the tax country `new`, if that moves its transfers.
-/// After [`DEPOSIT_MOVES_MAX`] moves, they stay where they are until the order is paid or ends.
+/// Counts a move of an unpaid order's transfers to the tax country `new`, if that differs from its
+/// current one. After [`DEPOSIT_MOVES_MAX`] moves, the transfers stay in their country until the order
+/// is paid or ends.
 pub(crate) fn note_new_country(draft: &Draft<'_>, order: &mut Order, new: Option<CountryCode>) {
     let moves = order.payment.deposit() > 0 && order.extra.tax_country != new;
     if !moves || !draft.has(Feature::CheckedTransfers) {
@@ -216,7 +221,8 @@ fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
     let waived = open_waiver(order);
     let payment = &mut order.payment;
     let part = amount.min(waived);
-    // A waiver from level 4 is not in the balance yet.
+    // An amount that was waived at feature level 4 is not recorded in the order's `Balance` yet, so add
+    // it.
     let balance = payment.balance_mut();
     balance.waived = balance.waived.max(waived);
     payment.extra.difference = payment.extra.difference.saturating_add(part);

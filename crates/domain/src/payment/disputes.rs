@@ -11,7 +11,8 @@ use crate::order::row::Order;
 /// The most disputes that a payment keeps. Klarna allows one for each item of an order.
 pub const DISPUTES_MAX: usize = 100;
 
-/// Records the latest dispute of a capture, from a report that does not give its stage.
+/// Records the latest dispute of a capture, from a report that does not say whether the dispute is only
+/// an inquiry.
 pub(super) fn record_latest(
     draft: &mut Draft<'_>,
     order: &mut Order,

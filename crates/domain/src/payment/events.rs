@@ -1,9 +1,9 @@
-//! The events about an order's money.
+//! Publishes the events about an order's money.
 //!
-//! A program that keeps books from events needs each movement exactly once. From level 5 on, rules
-//! therefore do not choose the events about refunds and about money that pays no order. Those follow from
-//! the difference between the order and what has been announced: the order before this decision, plus the
-//! events that the decision has published so far.
+//! A program that does accounting from events needs each movement exactly once. So from feature level 5
+//! on, individual rules do not choose the events about refunds and about money that pays no order. These
+//! are derived by comparing the order with what has been announced: its state before this decision, plus
+//! the events that the decision has published so far.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,8 @@ pub(super) fn publish_refund(
     if !draft.has(Feature::CompleteEvents) {
         return publish(draft, order, what, amount, code);
     }
-    // This one event says both that the money came and that its refund is requested.
+    // A `DuplicateCapture` event announces both that the money arrived and that its refund was
+    // requested.
     if what == PaymentEvent::DuplicateCapture
         && let Some(refund) = order.payment.extra.refunds.last()
     {

@@ -117,7 +117,7 @@ pub struct Dispute {
     pub amount: i64,
 }
 
-/// A dispute with its stage. From level 7 on.
+/// A dispute, with its response deadline and whether it is only an inquiry. From feature level 7 on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DisputeCase {
     /// Its id, status and amount.
@@ -165,20 +165,20 @@ pub enum Review {
     RefundedAtProvider,
     /// A dispute was opened, or lost.
     Disputed,
-    /// It is paid in the other shop, but its link or its order has ended here. This and the next are
-    /// from level 4 on.
+    /// The order was paid in the other shop after its payment link, or the order itself, had ended in
+    /// this shop. From feature level 4 on, as is `ClosedElsewhere`.
     PaidLate,
     /// The other shop has closed its order, which was paid.
     ClosedElsewhere,
-    /// It was paid in the other shop at a link that was made before its address changed here. This and the
-    /// following reviews are from level 5 on.
+    /// The order was paid in the other shop through a link that was created before its address changed
+    /// in this shop. This and the following reviews are from feature level 5 on.
     AddressDiffers,
     /// It was paid in the other shop for another total.
     TotalDiffers,
     /// It is sold here, but the other shop no longer shows it as paid.
     UnpaidElsewhere,
-    /// Its payment in the other shop is authorised, and has to be captured there. This and the next are from
-    /// level 6 on.
+    /// The payment is authorised in the other shop, and must be captured there. From feature level 6 on,
+    /// as is `PaymentInterrupted`.
     AwaitingCapture,
     /// We canceled its order in the other shop after the buyer had begun to pay, so a gateway may have taken
     /// money that the other shop does not show.

@@ -12,12 +12,14 @@ use crate::journal::event::Event;
 use crate::kernel::value::Millis;
 use crate::order::row::{Order, Status};
 
-/// Seven days, which is how long a bank usually holds the money of an authorised card.
+/// How long an order with an authorised payment keeps its units: seven days, which is how long a bank
+/// usually holds the money for an authorised card.
 const CAPTURE_WAIT_MS: i64 = 7 * 24 * 3_600_000;
 
-/// Returns whether link `number`, which is being closed, should stay open if its buyer turns out to have
-/// made this attempt. It must be the newest link of an unpaid order, and have been offered. An order that is
-/// expiring waits once for each kind of attempt, and a cancellation never waits.
+/// Returns whether payment link `number`, which is being closed, should stay open if its buyer turns out
+/// to have made this payment `attempt`. It must be the newest link of an unpaid order, and have been
+/// offered to the buyer. An expiring order waits once for each kind of attempt, but a cancellation never
+/// waits.
 pub fn stays_open(order: &Order, number: u32, attempt: LinkAttempt) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let grace = order.payment.extra.grace.as_deref();
@@ -36,16 +38,17 @@ pub fn stays_open(order: &Order, number: u32, attempt: LinkAttempt) -> bool {
         && was_offered
 }
 
-/// Gives the grace period to an order that was about to expire, and whose link has stayed open. Does nothing
-/// if the order is not ending.
+/// Cancels the pending expiry of an order whose payment link has stayed open, and extends its deadline
+/// by the grace period. Does nothing if the order is not about to end.
 pub(super) fn give_at_link(draft: &mut Draft<'_>, order: &mut Order) {
     if order.payment.extra.external.as_mut().and_then(|it| it.ending.take()).is_some() {
         give(draft, order);
     }
 }
 
-/// Gives the grace period to an order whose final lookup has found its payment under way. The order gets
-/// another final lookup when that period ends. Does nothing at any other time, or a second time.
+/// Extends an order's deadline by the grace period, if the last lookup before its expiry has found a
+/// payment in progress. The payment is looked up once more when that period ends. Does nothing at any
+/// other time, or if the order has had its grace period.
 pub(super) fn give_at_final_lookup(draft: &mut Draft<'_>, order: &mut Order) {
     if is_at_final_lookup(order)
         && order.payment.extra.grace.as_ref().is_none_or(|it| !it.was_given)
@@ -60,14 +63,15 @@ fn is_at_final_lookup(order: &Order) -> bool {
         && order.extra.final_lookup_until == order.pay_by
 }
 
-/// Returns whether a failed lookup should extend the order's hold: it is the final one, and has not done so yet.
+/// Returns whether a failed lookup at the provider should extend the order's deadline. That happens only
+/// once, and only for the last lookup before the order expires.
 pub fn may_wait_for_lookup(order: &Order) -> bool {
     is_at_final_lookup(order)
         && order.payment.extra.grace.as_ref().is_none_or(|it| !it.was_held_for_lookup)
 }
 
-/// Holds an order whose final lookup has failed for as long as a confirmed payment may wait for its
-/// provider. The order still expires as soon as that lookup finds nothing.
+/// Extends an order's deadline by `ANSWER_WAIT_MS` if the last lookup before its expiry has failed. The
+/// order still expires as soon as that lookup finds no payment.
 pub(super) fn wait_for_final_lookup(draft: &Draft<'_>, order: &mut Order) {
     if may_wait_for_lookup(order) {
         order.payment.extra.grace.get_or_insert_default().was_held_for_lookup = true;
@@ -82,8 +86,9 @@ fn give(draft: &mut Draft<'_>, order: &mut Order) {
     hold_until(draft, order, pay_by);
 }
 
-/// Holds an order whose payment in the other shop is authorised, once, and drops its expiry if that has
-/// begun. A later deadline is kept. The buyer gets no mail, because they have nothing more to do.
+/// Extends the deadline of an order whose payment is authorised in the other shop, and cancels any
+/// pending expiry. Acts only once, and keeps a later deadline. The buyer gets no mail, because they have
+/// nothing more to do.
 pub(super) fn hold_for_capture(draft: &mut Draft<'_>, order: &mut Order) {
     let extra = &mut order.payment.extra;
     if std::mem::replace(&mut extra.grace.get_or_insert_default().was_held_for_capture, true) {

@@ -11,7 +11,8 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::Order;
 
-/// 15 minutes: Stripe's default limit serves over 20 000 buyers in that time.
+/// The longest that an order keeps its units while it waits for the provider's answer: 15 minutes.
+/// Stripe's default rate limit serves over 20 000 buyers in that time.
 pub const ANSWER_WAIT_MS: i64 = 15 * 60 * 1_000;
 /// The step by which `pay_by` is extended.
 const STEP_MS: i64 = 60 * 1_000;

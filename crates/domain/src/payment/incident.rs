@@ -12,7 +12,8 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::{Level, Versioned};
 
-/// The latest failure of each subject that has not worked since, newest first.
+/// The latest failure of each subject, such as a provider's API key or endpoint, that has not worked
+/// since. The newest comes first.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Incidents(pub Vec<(Millis, IncidentReport)>);
 
@@ -23,7 +24,8 @@ pub struct IncidentReport {
     pub provider: Provider,
     /// What it concerns, such as the key or an endpoint.
     pub subject: String,
-    /// How it failed, as a code that the provider's own explanation may follow; `None` if it works.
+    /// The error code, optionally followed by the provider's own explanation. `None` if the subject
+    /// works again.
     pub code: Option<String>,
 }
 

@@ -11,7 +11,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// More than the number of subjects of all providers together.
+/// The most incidents that are stored. It exceeds the number of things that can fail, such as keys and
+/// endpoints, at all providers together.
 const INCIDENTS_MAX: usize = 64;
 
 impl Rule for IncidentReport {

@@ -1,4 +1,5 @@
-//! The frozen rules of feature level 1 for refunds, which are only a state of each capture.
+//! The refund rules of feature level 1, which must never change. At that level, a refund is stored only
+//! as a state of its capture.
 
 use super::events::publish_refund;
 use super::row::{Capture, PaymentStatus, RefundState};

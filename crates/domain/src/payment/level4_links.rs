@@ -1,5 +1,5 @@
-//! The frozen rule of feature level 4 for a report of the seller's other shop. It only follows the
-//! transitions that it expects.
+//! How feature level 4 handles a report from the seller's other shop. This rule must never change, and
+//! follows only the transitions that it expects.
 
 use super::command::LinkReport;
 use super::facts::Review;
@@ -81,8 +81,8 @@ fn follow(
         return Ok(Effect::None);
     }
     link.news.take_if(|news| call == LinkCall::Read(*news));
-    // Keep the known number if the order was deleted there, and keep the
-    // shop, which only a new link reports.
+    // Keep the known order number if the order was deleted in the other shop. Also keep that shop's
+    // host, which is reported only for a new link.
     let known = link.seen.take().unwrap_or_else(|| seen.clone());
     let shop = known.shop.clone().or_else(|| seen.shop.clone());
     link.seen = Some(ExternalOrderState {

@@ -1,4 +1,5 @@
-//! The frozen rule of feature level 4 for a bank transfer, which has no balance.
+//! How feature level 4 records a bank transfer, without adding up partial payments. This rule must never
+//! change.
 
 use super::captures::OUTSIDE;
 use super::command::TransferRecord;

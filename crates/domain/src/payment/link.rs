@@ -23,7 +23,8 @@ pub enum LinkState {
     Fulfilled,
     /// It was canceled, refunded or deleted.
     Closed,
-    /// It is on hold: its money is awaited, as after a bank transfer, or we have flagged it. From level 5 on.
+    /// The order is on hold in the other shop: either that shop awaits the money, as with a bank
+    /// transfer, or we asked it not to ship. From feature level 5 on.
     OnHold,
 }
 
@@ -52,7 +53,8 @@ impl LinkState {
 pub enum LinkAttempt {
     /// The buyer has sent the payment form to a gateway, which may still take the money.
     UnderWay,
-    /// The link is on hold with a transaction at its gateway, such as an authorised card or a direct debit.
+    /// The order is on hold in the other shop, and has a transaction at its payment gateway, such as an
+    /// authorised card or a direct debit.
     Authorized,
     /// The link is on hold for a payment that is not a bank transfer, such as a cheque or a voucher.
     Offline,
@@ -70,7 +72,7 @@ pub enum Phase {
     Offered,
     /// It is being closed.
     Closing,
-    /// It was closed at this time. A payment that was under way may still come.
+    /// The link was closed at this time. A payment that was already in progress may still arrive.
     Closed(Millis),
     /// It has ended unpaid.
     Over,
@@ -80,9 +82,10 @@ pub enum Phase {
     Flagging,
     /// The other shop was told to put it on hold, so that it is not shipped.
     Flagged,
-    /// It pays for the order that reinstated this one.
+    /// The link's payment was moved to the new order that reinstated this link's order.
     Moved,
-    /// It was flagged and now pays for the order, so the other shop has to let it ship. From level 5 on.
+    /// The link was put on hold in the other shop, but now pays for the order, so that shop must release
+    /// it for shipping. From feature level 5 on.
     Releasing,
 }
 
@@ -109,11 +112,12 @@ pub enum LinkCall {
     Flag,
     /// Read the link's state. Holds the revision of the log entry that requested the read.
     Read(Revision),
-    /// Read it once more after its closing.
+    /// Read the link's state a last time after it was closed.
     LastRead,
     /// Read it periodically.
     Poll,
-    /// Undo the flag, so that it can be shipped. From level 5 on.
+    /// Lift the hold that `Flag` put on the order in the other shop, so that it can be shipped. From
+    /// feature level 5 on.
     Release,
 }
 
@@ -122,13 +126,13 @@ pub enum LinkCall {
 pub struct ExternalOrderState {
     /// Its state.
     pub state: LinkState,
-    /// Its id there; empty if that shop finds it by ours.
+    /// The order's id in the other shop. Empty if that shop looks the order up by our id.
     pub reference: String,
     /// Its order number in the other shop.
     pub number: Option<String>,
     /// Its total in minor units; `None` if it is in another currency.
     pub total: Option<i64>,
-    /// The host at which it is paid.
+    /// The host name of the shop at which the buyer pays.
     pub shop: Option<String>,
 }
 
@@ -141,7 +145,7 @@ pub struct PaymentLink {
     pub seen: Option<ExternalOrderState>,
     /// Where the buyer pays, if it was ever offered to them.
     pub url: Option<Sealed>,
-    /// The log entry that asked for it to be read.
+    /// The log entry that requested a new read of the link's state, if a read is pending.
     pub news: Option<Revision>,
     /// The other shop refused it, or made it with another total.
     pub is_failed: bool,
@@ -184,10 +188,10 @@ pub enum Ending {
     Unpaid,
     /// The buyer cancels the order.
     ByCustomer {
-        /// Whether its units go back into stock. Only staff can say no.
+        /// Whether the order's units go back into stock. Only staff can choose to scrap them instead.
         restock: bool,
     },
-    /// Staff.
+    /// Staff cancel the order.
     ByStaff {
         /// Whether its units go back into stock.
         restock: bool,
@@ -209,7 +213,8 @@ pub struct Mismatch {
     pub total: Option<i64>,
 }
 
-/// What the comparison of the two shops has to remember about an order. From level 5 on.
+/// The state that is kept for comparing an order with its payment links in the other shop. From feature
+/// level 5 on.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Comparison {
     /// The total that each link had when it was offered, by the link's number.
@@ -224,7 +229,7 @@ pub struct Comparison {
     pub was_closed_there: bool,
     /// Several links have failed, so the next one is only made when the buyer asks again.
     pub awaits_click: bool,
-    /// The links up to this number were made before the order's address last changed.
+    /// The payment links up to this number were created before the order's address last changed.
     pub last_link_with_old_address: u32,
 }
 
@@ -239,11 +244,12 @@ pub struct External {
     pub asked_at: Option<Millis>,
     /// The buyer waits for a link.
     pub is_asked: bool,
-    /// The order ends like this once its link is closed, unless it turns out to be paid.
+    /// How the order will end once its payment link is closed, unless the link turns out to be paid.
     pub ending: Option<Ending>,
     /// The order has reached a final status.
     pub is_final: bool,
-    /// The order that the other shop knows its links by, if it was reinstated.
+    /// If this order took over the payment links of an order that it reinstates: the original order, by
+    /// whose id the other shop knows those links.
     pub origin: Option<OrderId>,
 }
 
@@ -295,7 +301,8 @@ impl External {
             })
     }
 
-    /// Returns whether a link has taken money that neither pays for the order nor was refunded.
+    /// Returns whether a payment link has taken money that does not pay for the order and has not been
+    /// refunded.
     pub fn has_flagged_payment(&self) -> bool {
         self.links.iter().any(|it| it.phase.is_flagged() && it.state() != Some(LinkState::Closed))
     }

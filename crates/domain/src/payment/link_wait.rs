@@ -22,7 +22,8 @@ pub(super) fn begin(draft: &Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Gives the wait back if it has ended: the buyer has a link, or none is made until they ask again.
+/// Extends the order's deadline by the time that its buyer waited for a payment link, once that wait has
+/// ended: they have a link, or none will be created until they ask again.
 pub(super) fn end_if_over(draft: &mut Draft<'_>, order: &mut Order) {
     let extra = &order.payment.extra;
     let Some(external) = &extra.external else { return };
@@ -42,8 +43,8 @@ pub(super) fn end_if_over(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Returns the new deadline of a due order whose buyer has asked for a link and has none, which is `earliest`
-/// or later. Counts the difference as given back.
+/// Returns the new deadline, `earliest` or later, for a due order whose buyer is still waiting for a
+/// payment link. Adds the extension to `given_back_ms`.
 pub(super) fn next_deadline(draft: &mut Draft<'_>, order: &mut Order, earliest: Millis) -> Millis {
     let owed_ms = take_wait(draft, order, STEP_MS);
     let (Some(pay_by), Some(grace)) = (order.pay_by, &mut order.payment.extra.grace) else {
@@ -55,8 +56,9 @@ pub(super) fn next_deadline(draft: &mut Draft<'_>, order: &mut Order, earliest: 
     end
 }
 
-/// Returns how much of the current wait is owed to the buyer, and counts the wait anew from now. The result
-/// is at least `least_ms` unless the order's limit is reached, and 0 if the buyer is not waiting.
+/// Returns how much time the buyer is owed for their current wait for a payment link, and restarts the
+/// wait from now. The result is at least `least_ms`, unless the order's limit on such extensions is
+/// reached. It is 0 if the buyer is not waiting.
 fn take_wait(draft: &mut Draft<'_>, order: &mut Order, least_ms: i64) -> i64 {
     let Some(grace) = &mut order.payment.extra.grace else { return 0 };
     let Some(since) = &mut grace.waiting_since else { return 0 };

@@ -1,8 +1,9 @@
-//! Finds the differences between an order and its links in the other shop. From level 5 on.
+//! Finds the differences between an order and its payment links in the seller's other shop. From feature
+//! level 5 on.
 //!
-//! The rule is that a link is paid there exactly if it pays for an order that is sold here, for the same
-//! total. The review of an order is derived from the two states alone, so it does not matter by which
-//! steps either shop got there.
+//! A link must be paid in the other shop if and only if it pays for an order that is sold in this shop,
+//! for the same total. Whether staff must review an order depends only on the two current states, not on
+//! the steps by which either shop reached them.
 
 use std::ops::RangeInclusive;
 
@@ -70,7 +71,8 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
             }
             _ if order.payment.disputed_link() == Some(number) => Review::TotalDiffers,
             (phase, _) if phase.is_flagged() => Review::PaidLate,
-            // The units stay held if the authorisation fails, so staff must still see the order.
+            // Keep an order with an authorised payment under review, because its units stay held even if
+            // the authorisation fails.
             (Phase::Offered, _) if attempt.is_some() && order.payment.was_authorized() => {
                 Review::AwaitingCapture
             }
@@ -125,7 +127,8 @@ pub fn allows_cancellation(order: &Order) -> bool {
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
-        // The goods have left, so they can only be written off.
+        // A late payment can be accepted only once the other shop has shipped the goods, which can then
+        // only be written off.
         Review::PaidLate => link.and_then(PaymentLink::state) == Some(LinkState::Fulfilled),
         Review::ClosedElsewhere => order.status == Status::Confirmed,
         Review::AddressDiffers

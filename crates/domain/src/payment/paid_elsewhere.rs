@@ -75,7 +75,8 @@ pub(super) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     }
     // A confirmed order cannot be canceled, so do not confirm one whose total differs until it is reviewed.
     is_fulfilled &= order.payment.extra.review != Some(Review::TotalDiffers);
-    // Its sale was called off while the link was closing.
+    // The order's sale may have been called off while its payment link was closing. The paid order then
+    // stands, and is listed for staff.
     for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {
         (line.extra.is_called_off, line.extra.outlasts_call_off) = (false, true);
         order.extra.is_listed_by_call_off = true;

@@ -134,8 +134,8 @@ pub(crate) fn refuse(draft: &mut Draft<'_>, order: &mut Order, id: RefundId, cod
 pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, charge: &Charge) {
     let before = order.payment.extra.refunds.clone();
     let is_kept = order.payment.capture(capture).is_some_and(|it| it.refund == RefundState::None);
-    // Match refunds that carry our id first. Failed ones go last, so that they do not take an entry
-    // that another refund fits.
+    // Match the refunds that carry our id first. Failed ones go last, so that they do not match a stored
+    // refund that belongs to another.
     let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
     reported.sort_by_key(|refund| (refund.id.is_none(), refund.status == RefundStatus::Failed));
     for theirs in reported {
@@ -174,8 +174,8 @@ pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, char
     let payment = &mut order.payment;
     trim(payment, capture);
     if payment.extra.granted > 0 {
-        // A refund made at the provider makes up for one that has failed, but not for one that is
-        // pending or fails later.
+        // Count refunds made directly at the provider towards `granted`. They make up for a refund that
+        // has already failed, but not for one that is pending or fails later.
         payment.extra.granted = payment.extra.granted.max(payment.refunded_or_pending(0));
     }
     announce(draft, order, &before);
@@ -291,9 +291,9 @@ pub(super) fn update(order: &mut Order) {
     derive_states(payment, is_sold);
 }
 
-/// Sets the state of each capture, and the status of the payment, from the refunds. If the order is
-/// sold, or only a part was granted, its first capture is kept unless refunds cover it; all other
-/// money has to go back.
+/// Derives the refund state of each capture, and the status of the payment, from the list of refunds. If
+/// the order is sold, or staff refunded only a part, the shop keeps the first capture unless refunds
+/// cover it. All other money must be refunded.
 pub(crate) fn derive_states(payment: &mut Payment, is_sold: bool) {
     let is_kept = is_sold || payment.extra.granted > 0;
     let state_of = |position: u32, capture: &Capture| {

@@ -184,7 +184,8 @@ fn authorized(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Records charges with their refunds and disputes. `cases` is empty, unless there is only one charge.
+/// Records a provider's charges with their refunds and disputes. `cases` lists all disputes of a single
+/// charge, and is empty if there are several charges.
 fn record_all(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -234,8 +235,8 @@ fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_o
     extra.checks.len() < checks
 }
 
-/// Returns whether the order's hold was extended only for the final lookup, which has just found
-/// nothing.
+/// Returns whether the order's deadline was extended only for a last lookup at the provider, which has
+/// just found no payment.
 fn is_final_lookup(order: &Order) -> bool {
     (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
         && order.payment.extra.checks.is_empty()

@@ -1,5 +1,5 @@
-//! Takes money out of a balance: a transfer that staff entered by mistake, or the money of an order that is
-//! placed again. Money that was already paid back can never be taken out.
+//! Takes money out of an order's recorded bank transfers: a transfer that staff entered by mistake, or
+//! money that moves to a reinstated order. Money that was already paid back can never be taken out.
 
 use std::sync::Arc;
 
@@ -27,7 +27,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// The money is taken from the deposit or from what is owed back first, and only then from the payment.
+/// Reverses or corrects a bank transfer. The money is taken first from an unpaid order's partial
+/// payments or from pending refunds, and only then from the payment itself.
 impl Rule for TransferReverse {
     const SINCE: Level = Feature::Balances.level();
 
@@ -62,7 +63,8 @@ impl Rule for TransferReverse {
             return Ok(done(add_difference(draft, order, lost.saturating_neg())));
         }
         if (order.status == Status::PaymentPending && lost > 0) || order.payment.owed() < owed {
-            // An earlier mail has told the buyer that this money has arrived, or that it will be paid back.
+            // Send a correction, because an earlier mail told the buyer that this money had arrived or
+            // would be paid back.
             notify_of_change(draft, &order, OrderNotice::TransferReversed);
         }
         Ok(done(draft.put(order)))
@@ -234,7 +236,8 @@ fn take_from_payment(
         payment.extra.difference = payment.extra.difference.saturating_sub(amount);
         payment.balance_mut().waived = waived.max(payment.waived());
     } else {
-        // What really arrived becomes a deposit again, which the cancellation then refunds.
+        // The money that really arrived becomes a partial payment (the deposit) again, which canceling
+        // the order then refunds.
         payment.captures.clear();
         (payment.status, payment.extra.difference) = (PaymentStatus::Canceled, 0);
         let balance = payment.balance_mut();

@@ -20,11 +20,13 @@ pub struct Grace {
     pub was_given: bool,
     /// The hold was extended for an authorised payment, which happens only once.
     pub was_held_for_capture: bool,
-    /// The hold was extended because the final lookup failed, which happens only once.
+    /// Whether the deadline was extended because the last lookup before the order's expiry failed. That
+    /// happens only once.
     pub was_held_for_lookup: bool,
     /// The attempt at each payment link that has one, by the link's number.
     pub attempts: BTreeMap<u32, LinkAttempt>,
-    /// The start of the buyer's wait for a link, as far as it has not been given back.
+    /// The start of the part of the buyer's wait for a payment link that has not yet been added to their
+    /// deadline.
     pub waiting_since: Option<Millis>,
     /// The total time by which the deadline was extended while the buyer waited for links.
     pub given_back_ms: i64,
@@ -201,28 +203,32 @@ optional_fields! {
         pub granted: i64,
         /// The price of the units that a refund was for, by tax rate. From level 3 on.
         pub refunded_units: Vec<(RefundId, BTreeMap<u16, i64>)>,
-        /// The transfer that staff accepted, less the order's total. This and the later fields are set
-        /// from level 4 on.
+        /// The amount that staff accepted as full payment, minus the order's total. This and the later
+        /// fields are set from feature level 4 on.
         pub difference: i64,
-        /// When the money of a capture came, if staff said so.
+        /// The times of arrival that staff entered, each with the position of its capture.
         pub received: Vec<(u32, Millis)>,
         /// The payment links, if the order's checkout is in the other shop.
         pub external: Option<Box<External>>,
-        /// What the comparison with the other shop remembers. From level 5 on.
+        /// The state that is kept for comparing the order with its payment links in the other shop. From
+        /// feature level 5 on.
         pub comparison: Option<Box<Comparison>>,
         /// The bank transfers that staff have recorded. From level 5 on.
         pub balance: Option<Box<Balance>>,
-        /// The position of the capture that holds a surplus from `settlements`, until a refund by staff
-        /// has stood for it. From level 6 on.
+        /// The position of the capture that holds an overpayment recorded through the `settlements`
+        /// route. It is cleared when staff request a refund of that amount, which then adds no second
+        /// debt. From feature level 6 on.
         pub surplus: Option<u32>,
         /// The extra time that the buyer has been given. From level 6 on.
         pub grace: Option<Box<Grace>>,
         /// All its disputes, oldest first, each with the position of its capture. Read them with
         /// [`Payment::disputes`]. This and the later ones are from level 7 on.
         pub dispute_cases: Vec<(u32, DisputeCase)>,
-        /// How many attempts ended before the buyer had authorised anything. They do not count.
+        /// How many attempts ended before the buyer had authorised anything. They do not count towards
+        /// the limit on attempts.
         pub unused_attempts: u32,
-        /// Whether `surplus` is known to be right. It is not for transfers that were recorded at level 5.
+        /// Whether the field `surplus` is reliable. It is not for transfers that were recorded at
+        /// feature level 5, which did not set it.
         pub is_surplus_known: bool,
     }
 }
@@ -254,8 +260,8 @@ pub enum Call {
         /// The log entry that requested the check.
         news: Revision,
     },
-    /// Like `Check`, but repeated while a refund, a dispute or an attempt is open at the provider.
-    /// From level 2 on.
+    /// Fetch the provider's complete record of the payment repeatedly, while a refund, a dispute or an
+    /// attempt is open there. From feature level 2 on.
     Poll {
         /// The provider.
         provider: Provider,
@@ -269,7 +275,8 @@ pub enum Call {
     },
 }
 
-/// Calls of one kind to one provider wait in one queue. Buyers wait for the first three kinds.
+/// The kind of a call to a payment provider. Each provider has one queue for each kind. Buyers are
+/// waiting for the results of `Confirm`, `Create` and `Lookup`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum CallKind {
     /// Taking the money.
@@ -427,14 +434,14 @@ impl Payment {
         self.extra.balance.as_ref().map_or(0, |it| it.deposit)
     }
 
-    /// Returns the amount of a surplus from `settlements` that is still owed, and for which no refund
-    /// by staff has stood yet.
+    /// Returns the amount that is still owed for an overpayment recorded through the `settlements`
+    /// route, unless staff have already requested its refund.
     pub fn open_surplus(&self) -> Option<i64> {
         self.extra.surplus.map(|capture| self.owed_of(capture)).filter(|owed| *owed > 0)
     }
 
-    /// Returns the amount of a surplus that is still owed, and may be from `settlements` at level 5, which
-    /// did not mark it.
+    /// Returns the amount that is still owed for an overpayment that may have been recorded through the
+    /// `settlements` route at feature level 5, which did not set `surplus`.
     pub(crate) fn unmarked_surplus(&self) -> Option<i64> {
         if self.extra.is_surplus_known || self.extra.surplus.is_some() {
             return None;

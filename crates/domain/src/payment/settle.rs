@@ -1,5 +1,5 @@
-//! Settlement: captures, declines and refunds, reported by staff or by providers. All take one
-//! path, and the first one wins.
+//! Records captures, declines and refunds, whether staff or providers report them. All reports go
+//! through the same code, and the first one wins.
 
 use std::sync::Arc;
 
@@ -138,7 +138,8 @@ impl Rule for PaymentResolve {
     }
 }
 
-/// Each attempt calls the provider, so only this many are free.
+/// The most abandoned payment attempts that do not count towards an order's limit. They are capped
+/// because each attempt calls the provider.
 const UNUSED_ATTEMPTS_MAX: u32 = 20;
 
 /// The decline code for an attempt that staff resolved from the provider's transaction list.
@@ -209,7 +210,8 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
 pub(super) fn put_if_changed(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
-        // A lookup that finds nothing new keeps the version, so that it makes no open form stale.
+        // If only the pending lookups changed, keep the order's version, so that forms which staff have
+        // open do not become stale.
         Some(known)
             if draft.has(Feature::OrderVersions)
                 && without_lookups(&known) == without_lookups(&order) =>
@@ -269,7 +271,8 @@ pub(super) fn capture(
 ) -> Done {
     let is_known = order.payment.captures.iter().any(|known| known.provider_ref == provider_ref);
     if is_known && !seeded::settles_twice() {
-        // Only a known capture ends the lookup: after a new capture, there may be yet another.
+        // End the pending lookup only if it found a capture that was already known. After a new capture,
+        // there may be yet another.
         order.payment.has_news = false;
         return order::done(put_if_changed(draft, order));
     }
@@ -365,8 +368,8 @@ fn resolve(draft: &mut Draft<'_>, command: &PaymentResolve) -> Result<Done, Refu
             field::text("/provider_ref", provider_ref, PROVIDER_REF_CHARS_MAX)?;
             field::check().amount(Some(*amount)).refuse()?;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
-            // Under a different id, the provider's own report of this money would count as a second
-            // payment.
+            // Require the kind of id that the provider uses for captures. Otherwise its own report of
+            // this money would count as a second payment.
             let is_name = provider.is_none_or(|provider| provider.may_name(provider_ref));
             field::require(is_name, "/provider_ref", "invalid")?;
             require_address(&order)?;

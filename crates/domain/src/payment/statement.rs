@@ -1,8 +1,9 @@
 //! Records the lines of bank statements, each at most once.
 //!
-//! Statements overlap, and staff also type transfers by hand. Two checks keep money from being recorded
-//! twice. A line that was recorded leaves its digest in a [`StatementLine`]. Any other line needs a
-//! decision by staff if the purchase already has a transfer of its amount, or a similar line was recorded.
+//! Statements overlap, and staff also enter transfers by hand, so two checks prevent money from being
+//! recorded twice. The digest of each recorded line is stored in a [`StatementLine`]. A line with a new
+//! digest needs a decision by staff if the purchase already has a transfer of the same amount, or if a
+//! similar line was recorded.
 
 use std::sync::Arc;
 
@@ -33,8 +34,8 @@ use crate::view::{RowSource, View as _};
 pub struct StatementRecord {
     /// See [`StatementLine::digest`].
     pub line: Digest,
-    /// A digest of its day, its amount, and the order that it names or else its payer. It stays the same if
-    /// the bank spells the rest differently.
+    /// A digest of the statement line's day, its amount, and the order that it names or else its payer.
+    /// It stays the same if the bank formats the rest of the line differently.
     pub gist: Option<Digest>,
     /// The order that the money is for.
     pub order: OrderId,
@@ -52,7 +53,8 @@ pub struct StatementRecord {
 
 impl Versioned for StatementRecord {}
 
-/// What the money of a line is to do. The line is refused if its order no longer fits that.
+/// How the money of a bank statement's line is applied to its order. The line is refused if the order's
+/// state no longer allows that.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Purpose {
     /// It pays exactly what an unpaid order lacks. Only this needs no decision by staff.
@@ -77,7 +79,8 @@ pub enum Obstacle {
     OtherCurrency,
     /// The purchase already has a transfer of this amount.
     SameAmount,
-    /// A line with the same gist was recorded, but for another order, or it was reversed.
+    /// A statement line with the same day, amount, and order or payer was already recorded, but for
+    /// another order, or its transfer was reversed.
     SimilarLine,
     /// The order was paid already.
     Paid,
@@ -108,8 +111,8 @@ impl Obstacle {
 }
 
 impl StatementRecord {
-    /// Returns what keeps the line from being recorded for `order`. Both the check of a file and the
-    /// rule ask this.
+    /// Returns the reason why this bank statement line cannot be recorded for `order`, if there is one.
+    /// Used both to check a statement file and to decide the command.
     pub fn obstacle(&self, rows: &dyn RowSource, order: &Order) -> Option<Obstacle> {
         if self.money.currency != order.currency {
             return Some(Obstacle::OtherCurrency);
@@ -170,14 +173,15 @@ impl Rule for StatementRecord {
         let is_new = draft.get::<StatementLine>(self.line).is_none();
         field::require(is_new, "/line", "already_recorded")?;
         let order = load(draft, self.order)?;
-        // The money belongs to the order that has taken this one's place.
+        // If a new order has reinstated this one, the money belongs to the new order.
         if let Some(order) = order.successor() {
             return Err(Refusal::AlreadyReinstated { order });
         }
         if let Some(obstacle) = self.obstacle(&draft.after(), &order) {
             return Err(field::invalid("/line", obstacle.as_str()));
         }
-        // A buyer may use the same text twice, so only the digest must be unique.
+        // A buyer may use the same bank reference twice, so only the statement line's digest must be
+        // unique.
         let order = self.transfer().record(draft, actor, None)?;
         draft.put(StatementLine { digest: self.line, order: order.id });
         if let Some(digest) = self.gist {
@@ -197,8 +201,9 @@ pub fn latest_order(rows: &dyn RowSource, id: OrderId) -> Option<Arc<Order>> {
     Some(order)
 }
 
-/// Checks whether staff have recorded this amount for the order, or for one that is linked to it by
-/// reinstating. An order that was marked as paid has no transfer, but a capture without a provider.
+/// Checks whether staff have recorded this amount for the order, or for an order linked to it by
+/// reinstatement. Captures without a provider count too, because that is how an order that was marked as
+/// paid stores its money.
 fn has_transfer_of(rows: &dyn RowSource, order: &Order, amount: i64) -> bool {
     purchase(rows, order).iter().any(|order| {
         let payment = &order.payment;

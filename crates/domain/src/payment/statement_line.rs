@@ -1,4 +1,4 @@
-//! What remains of a bank statement: a digest of each line that was recorded.
+//! The stored record of imported bank statements: a digest of each line that was recorded as a transfer.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StatementLine {
     /// A keyed hash of the line's day, amount and text, and of its position among identical lines. Most
-    /// lines have a second row, for the hash of their gist.
+    /// lines also have a second row, whose hash covers only the day, the amount, and the order or payer.
     pub digest: Digest,
     /// The order that got the money.
     pub order: OrderId,

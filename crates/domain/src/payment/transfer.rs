@@ -7,15 +7,15 @@ use crate::effect::rules::notify_of_change;
 use crate::kernel::id::OrderId;
 use crate::order::row::{Order, Status};
 
-/// A transfer takes a working day. With less time to pay, staff are warned; with more, buyers get a
-/// reminder.
+/// The time allowed for a bank transfer to arrive, which takes a working day. If buyers have less time
+/// than this to pay, staff are warned. If they have more, they get a payment reminder.
 pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Schedules a payment reminder, halfway to the deadline, for each order written by this decision
 /// that has over a day left for its bank transfer. Deletes the reminders of orders that are no
 /// longer unpaid.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
-    // A partial transfer for a reservation also counts:
-    // the buyer is asked for the rest, even if uncommitted.
+    // Include reservations that a transfer has paid in part: the buyer is asked for the rest, even if
+    // they have not committed to the order.
     let asked = draft.written::<Order>().filter(|(_, order)| {
         order.extra.is_transfer_asked
             || (order.extra.is_reservation && order.payment.extra.balance.is_some())
@@ -41,7 +41,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
 /// Clears the timer of an order's bank transfer reminder, and queues the reminder mail if the order
 /// is still unpaid.
 pub(crate) fn remind(draft: &mut Draft<'_>, id: OrderId) {
-    // If the order has ended in this decision, `follow` drops the row.
+    // If the order has ended in this log entry, `follow` deletes this reminder row afterwards.
     draft.put(Reminder { order: id, due_at: None });
     if let Some(order) = draft.get::<Order>(id).filter(|it| it.status == Status::PaymentPending) {
         notify_of_change(draft, &order, OrderNotice::Reminder);

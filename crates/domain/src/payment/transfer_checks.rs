@@ -17,11 +17,11 @@ use crate::view::{RowSource, View as _};
 
 /// The maximum age of a transfer, which is as far back as the daily revenue goes.
 const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
-/// How far the clock of the sender may be ahead.
+/// How far in the future a transfer's time of arrival may be, to allow for clock skew.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 
-/// Refuses money for a free order, for which nobody was asked to pay. Below feature level 6, only some
-/// of the commands that record money have such a check, and they make it themselves.
+/// Refuses money for a free order, because nobody was asked to pay for it. Does nothing below feature
+/// level 6, where only some commands make this check, in their own code.
 pub(super) fn require_price(draft: &Draft<'_>, order: &Order) -> Result<(), Refusal> {
     if order.total == 0 && draft.has(Feature::CheckedTransfers) {
         return Err(Refusal::OrderNotPayable { status: order.status });
@@ -56,7 +56,7 @@ pub(super) fn require_room(
     reference.map_or(Ok(()), |reference| require_new_reference(&draft.after(), order, reference))
 }
 
-/// Refuses a reference that the order already has. The orders that it reinstates, or that reinstated it,
+/// Refuses a bank reference that is already recorded for the order. Orders linked to it by reinstatement
 /// are the same purchase, so their references count too.
 pub fn require_new_reference(
     rows: &dyn RowSource,

@@ -35,8 +35,8 @@ impl TransferAdd {
         )
     }
 
-    /// Records the transfer, and returns the order that got the money. Refuses if the purchase already
-    /// has the reference `unique`.
+    /// Records the transfer, and returns the order that got the money. Refuses if the bank reference
+    /// `unique` is already recorded for that order, or for one linked to it by reinstatement.
     pub(super) fn record(
         &self,
         draft: &mut Draft<'_>,
@@ -49,7 +49,7 @@ impl TransferAdd {
         self.check().refuse()?;
         require_recent(draft, self.received_at)?;
         let order = load(draft, self.order)?;
-        // Nobody is asked for money for a free order.
+        // A free order accepts no transfer, because its buyer was never asked to pay.
         if order.total == 0 {
             return Err(Refusal::OrderNotPayable { status: order.status });
         }
@@ -83,9 +83,9 @@ impl Rule for TransferAdd {
     }
 }
 
-/// Places an order that has ended again, and pays it with this transfer and with any earlier ones
-/// that were not paid back yet. The buyer gets only the confirmation of the payment. Refuses if the
-/// order cannot be reinstated or lacks an address, or the money does not cover its total.
+/// Reinstates an ended order as a new one, and pays it with this transfer and with any earlier ones that
+/// were not paid back yet. The buyer gets only the payment confirmation. Refuses if the order cannot be
+/// reinstated or lacks an address, or the money does not cover its total.
 fn reinstate_and_pay(
     draft: &mut Draft<'_>,
     mut ended: Order,
@@ -163,8 +163,8 @@ impl TransferRecord {
             let route = Route::of_settlements(draft);
             return Ok(done(deposit::receive(draft, order, transfer, route)));
         }
-        // Staff accept too little. That costs the shop as much as a refund, so the same limit
-        // applies.
+        // Staff are accepting an underpayment. That costs the shop as much as a refund, so their refund
+        // limit applies.
         require_within_limit(draft, actor, &order, rest)?;
         deposit::credit(&mut order, transfer);
         Ok(done(deposit::waive(draft, order, paid_at)))

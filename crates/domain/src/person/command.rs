@@ -1,4 +1,4 @@
-//! The command that fills in identities.
+//! The command that adds mailbox hashes to existing accounts.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Counting units and entries by identity.
+//! Counts a sale's units and draw entries per person (by mailbox or token claim), across their accounts.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use crate::sale::row::Sale;
 use crate::user::row::{BlockedByMailbox, User};
 use crate::view::View as _;
 
-/// The most rows of each kind that one step deletes after a sale has closed.
+/// The most per-person rows of each kind that are deleted in one batch after a sale has closed.
 const FORGOTTEN_MAX: usize = 32;
 
-/// A buyer, as the limits see them.
+/// A buyer, with what is needed to check the purchase limits across their accounts.
 #[derive(Clone, Copy)]
 pub(crate) struct Buyer {
     pub(crate) id: UserId,
@@ -100,8 +100,8 @@ pub(crate) fn charge(
     }
 }
 
-/// Subtracts units from the identities that an order was counted for, even if the customer's
-/// identities have changed since.
+/// Subtracts released units from the purchase counts of the identities (mailbox or token claim) that the
+/// order was counted for, even if the customer's identities have changed since.
 pub(crate) fn give_back(draft: &mut Draft<'_>, sale: SaleId, order: OrderId, units: u64) {
     let Some(charge) = draft.get::<PersonCharge>((sale, order)) else { return };
     for identity in &charge.identities {

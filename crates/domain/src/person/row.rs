@@ -1,4 +1,5 @@
-//! What a sale has counted for one identity, and for which identities it counted an order.
+//! The rows for per-person limits: each identity's purchase count in a sale, and the identities that
+//! each order was counted for.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,23 +8,23 @@ use crate::kernel::identity::Digest;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::version::Versioned;
 
-/// The usage of one identity, over all its accounts.
+/// The purchase count of one person (a mailbox or a token claim) in a sale, over all their accounts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PersonUsage {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
     /// The identity.
     pub identity: Digest,
     /// The units that this identity holds or has bought.
     pub used: u64,
-    /// The account that last joined the waitlist of a sale with a draw.
+    /// In a sale with a draw, the account of this person that most recently joined the waitlist.
     pub entrant: Option<UserId>,
 }
 
 /// The identities that an order's units were counted for, and are subtracted from on release.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PersonCharge {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
     /// The order.
     pub order: OrderId,

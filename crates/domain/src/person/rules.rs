@@ -1,4 +1,4 @@
-//! Filling in the mailboxes of accounts.
+//! Adds mailbox hashes to accounts that were created without one.
 
 use std::sync::Arc;
 

@@ -72,7 +72,7 @@ optional_fields! {
         pub is_sale_only: Option<bool>,
         /// All its pictures. A variant without any shows its parent's.
         pub images: Option<Vec<ProductImage>>,
-        /// New tax rate; `Some(None)`: the shop's.
+        /// The new tax rate. `Some(None)` uses the shop's rate.
         pub tax_basis_points: Option<Option<u16>>,
         /// For a variant: all its options.
         pub options: Option<Options>,

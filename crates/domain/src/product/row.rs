@@ -89,7 +89,7 @@ pub struct ProductImage {
 }
 
 impl Product {
-    /// Returns whether the product has variants. Such a parent has no stock of its own.
+    /// Returns whether the product has variants. A product with variants has no stock of its own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
     }

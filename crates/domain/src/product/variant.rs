@@ -1,4 +1,4 @@
-//! A variant, such as one size of a shoe, as its parent shows it.
+//! A product variant, such as one size of a shoe, as it is listed under its parent product or sale.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::kernel::id::ProductId;
 use crate::kernel::value::Money;
 use crate::stock::row::Pool;
 
-/// A variant as its parent shows it: in general stock, or in a sale.
+/// A product variant with its price and stock, as it is listed under its parent product or sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Variant {
     /// Its product.

@@ -20,7 +20,7 @@ pub enum Difference {
     CaptureMissingHere,
     /// The order was paid with money that the provider knows nothing of.
     CaptureMissingThere,
-    /// The provider has another amount, or another currency.
+    /// The provider's amount or currency differs from the order's.
     AmountDiffers,
     /// The order is paid, but somebody refunded the money directly at the provider.
     RefundedThere,
@@ -67,11 +67,11 @@ pub struct Report {
     pub compared: u64,
     /// The differences, at most [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,
-    /// How many more there are.
+    /// The number of further differences that did not fit into `findings`.
     pub more: u64,
 }
 
-/// One day of one provider.
+/// The reconciliation of one day's payments with one provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reconciliation {
     /// Days since 1970, in UTC.

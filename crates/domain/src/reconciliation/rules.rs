@@ -37,7 +37,7 @@ impl Rule for ReconciliationReport {
         let mut names = self.report.findings.iter().map(|finding| &finding.provider_ref);
         names.try_for_each(|name| field::text("/provider_ref", name, PROVIDER_REF_CHARS_MAX))?;
         let row = known(draft, self.day, self.provider);
-        // A report that began before a request does not satisfy that request.
+        // Keep a request pending if it was made after this report's comparison began.
         let wanted_at = row.wanted_at.filter(|wanted_at| *wanted_at > self.report.begun_at);
         let report = Some(self.report.clone());
         let row = draft.put(Reconciliation { wanted_at, report, ..row });

@@ -1,4 +1,4 @@
-//! Serves the requests to hear of a product's next sale, once there is one.
+//! Serves buyers' requests to be told of a product's next sale, once such a sale is published.
 
 use std::sync::Arc;
 
@@ -31,25 +31,27 @@ use crate::sweep;
 use crate::user::row::User;
 use crate::view::{RowSource, View as _};
 
-/// The most requests that one log entry serves.
+/// The most requests to be told of a product's next sale that one log entry serves.
 const BATCH_MAX: usize = 128;
 
-/// What an announced sale does with the requests for its product.
+/// What happens to buyers' requests to be told of a product's next sale, once such a sale is public.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Service {
-    /// Each request becomes a reminder.
+    /// Each request becomes a reminder of the sale.
     Remind,
-    /// Each becomes a mail, because the sale opens too soon for a reminder.
+    /// Each request becomes a mail, because the sale opens too soon for a reminder.
     Mail,
     /// The requests are deleted, because the sale is sold out or over.
     Drop,
-    /// They are left for a later sale, because nobody could ever buy in this one without a code.
+    /// The requests are kept for a later sale, because nobody could ever buy in this one without an
+    /// access code.
     Keep,
 }
 
 impl Service {
-    /// Returns what a sale does with requests at `now`. Returns `None` while they must wait: the sale has no
-    /// units yet, is paused, or its product is not offered.
+    /// Returns how `sale` handles buyers' requests to be told of its product's next sale, at `now`.
+    /// Returns `None` while the requests must wait: the sale has no units yet, is paused, or its product
+    /// is not offered.
     pub fn of(view: &dyn RowSource, sale: &Sale, now: Millis) -> Option<Self> {
         if sale.is_over(now) {
             return Some(if sale.opened { Self::Drop } else { Self::Keep });
@@ -76,7 +78,8 @@ impl Service {
 }
 
 impl NextDropList {
-    /// Returns the lists that have an announced sale.
+    /// Returns the request lists of the products that have a public sale whose requests are still to be
+    /// served.
     pub fn announced(view: &dyn RowSource) -> Vec<Arc<Self>> {
         let first = ProductId::new(0);
         let last = ProductId::new(u128::MAX);
@@ -84,8 +87,8 @@ impl NextDropList {
         products.into_iter().filter_map(|product| view.get::<Self>(product)).collect()
     }
 
-    /// Returns the first announced sale that can serve requests at `now`, with the log entry that announced
-    /// it and what it does with them.
+    /// Returns the first of this list's newly public sales that can serve buyers' requests at `now`,
+    /// with the revision at which it became public and how it handles the requests.
     pub fn next(
         &self,
         view: &dyn RowSource,
@@ -99,12 +102,14 @@ impl NextDropList {
     }
 }
 
-/// Returns whether this is a whole sale that is published and needs no access code.
+/// Returns whether this sale is published, needs no access code, and is not the sale of a single
+/// variant.
 const fn is_public(sale: &Sale) -> bool {
     sale.extra.parent.is_none() && !sale.extra.is_draft && !sale.extra.admission.needs_code
 }
 
-/// Announces each sale that this decision has made public, if its product has requests.
+/// Adds each sale that this decision has made public to its product's request list, if buyers have asked
+/// to be told of the product's next sale.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let mut published = Vec::new();
     for (before, sale) in draft.written::<Sale>() {
@@ -122,7 +127,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// A duplicate command simply takes the next step.
+/// Serves the next batch of requests to be told of a product's next sale. A duplicated command is
+/// harmless: it takes the following step.
 impl Rule for NextDropStep {
     const SINCE: Level = Feature::NextDropRequests.level();
 

@@ -48,7 +48,7 @@ impl Rule for NextDropAsk {
             return Ok(Done::NextDropRequest(request));
         }
 
-        // The oldest request makes room, so that a loyal buyer is never refused.
+        // At the limit, delete the buyer's oldest request, so that a new one is never refused.
         let others = NextDropRequest::of_buyer(draft.base(), customer);
         if others.len() == NextDropRequest::PER_BUYER_MAX
             && let Some(oldest) = others.iter().min_by_key(|it| it.asked.revision)
@@ -82,7 +82,8 @@ impl Rule for NextDropCancel {
     }
 }
 
-/// Deletes a request, and takes it out of its product's count. The last one takes the list with it.
+/// Deletes a request, and decrements its product's count of requests. Deletes the product's request list
+/// if this was the last one.
 pub(super) fn remove(draft: &mut Draft<'_>, request: &NextDropRequest) {
     draft.delete::<NextDropRequest>(request.key());
     let Some(list) = draft.get::<NextDropList>(request.product) else { return };

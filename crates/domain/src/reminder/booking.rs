@@ -41,7 +41,7 @@ pub enum MailStatus {
 /// A reminder as its buyer sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Booking {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
     /// The sale of the chosen variant.
     pub variant: Option<SaleId>,

@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 /// `PUT /v1/sales/{id}/reminder`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReminderBook {
-    /// A whole sale, or the sale of the variant that the buyer has chosen.
+    /// The sale, or the sale of the variant that the buyer has chosen.
     pub sale: SaleId,
     /// The session that sent the request, if there is one.
     pub session: Option<SessionId>,
@@ -18,16 +18,17 @@ pub struct ReminderBook {
 /// `DELETE /v1/sales/{id}/reminder`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReminderCancel {
-    /// A whole sale, or the sale of any of its variants.
+    /// The sale, or the sale of any of its variants.
     pub sale: SaleId,
 }
 
 /// Processes the next reminders of a sale. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReminderStep {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// The opening that the leader has read. If the sale was postponed since, the step does nothing.
+    /// The sale's opening time as the leader read it. If the sale was postponed since, the command does
+    /// nothing.
     pub opens_at: Millis,
     /// The most mails that reminders and mailings together may queue in 24 hours: a setting of the leader.
     pub per_day: Option<u32>,
@@ -47,7 +48,8 @@ pub struct NextDropCancel {
     pub product: ProductId,
 }
 
-/// Serves the next requests for a product that has a new sale. Proposed by the leader.
+/// Serves the next batch of buyers' requests to be told of a product's next sale, once it has one.
+/// Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NextDropStep {
     /// The product.

@@ -25,16 +25,16 @@ pub struct NextDropRequest {
     pub asked: Stamp,
 }
 
-/// How many requests a product has, and which sales they wait to be told of. The row exists only while it
-/// has requests.
+/// The number of buyers' requests to be told of a product's next sale, and the sales that they are yet
+/// to be told of. The row exists only while there are requests.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NextDropList {
     /// The product.
     pub product: ProductId,
     /// The number of its requests.
     pub requests: u32,
-    /// The sales that have become public and have not served their requests yet, oldest first. Each has
-    /// the log entry that made it public, and serves the requests from before that entry.
+    /// The public sales that the waiting buyers are yet to be told of, oldest first. Each has the
+    /// revision at which it became public, and serves only the requests made before that revision.
     pub announced: Vec<(SaleId, Revision)>,
 }
 
@@ -42,7 +42,7 @@ indexes! {
     /// The requests for a product, by the log entry that made them.
     RequestsByProduct(1140, "requests_by_product", IndexKind::Stored):
         (ProductId, Revision, UserId);
-    /// Products with a public sale that has not served its requests yet.
+    /// Products with a public sale that the buyers who asked for it are yet to be told of.
     AnnouncedProducts(1141, "announced_products", IndexKind::Stored): ProductId;
 }
 

@@ -13,7 +13,7 @@ pub const LEAD_MS: i64 = 60 * 60 * 1_000;
 /// One buyer's reminder of one sale. It is deleted when the sale opens or closes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SaleReminder {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
     /// The buyer.
     pub customer: UserId,
@@ -22,7 +22,7 @@ pub struct SaleReminder {
     /// The log entry that booked it. `None` after a cancellation: the row stays, so that booking again does
     /// not reset `mailed_for`.
     pub booked: Option<Stamp>,
-    /// The sessions that booked it, which last until after the opening.
+    /// The login sessions that booked the reminder. They are kept open until after the sale's opening.
     pub sessions: Vec<SessionId>,
     /// The opening times for which a mail was queued.
     pub mailed_for: Vec<Millis>,
@@ -31,9 +31,9 @@ pub struct SaleReminder {
 /// The reminders of one sale: how many there are, and how far the leader has got with them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReminderList {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// The sale's opening. When that changes, both cursors start again.
+    /// The sale's opening time. When it changes, the cursors `next_mail` and `next_sessions` start over.
     pub opens_at: Millis,
     /// When it is too late to mail. This is the opening, or an hour after it if staff opened the sale early.
     pub mail_until: Millis,
@@ -41,11 +41,13 @@ pub struct ReminderList {
     pub booked: u32,
     /// The number of booked reminders that the `next_mail` cursor has not reached yet.
     pub pending: u32,
-    /// The booking revision of the next reminder whose sessions must be extended to a new opening.
+    /// The cursor for extending buyers' sessions to a new opening time: the revision at which the next
+    /// reminder to process was booked.
     pub next_sessions: Option<Revision>,
-    /// The booking revision from which reminders have not been considered for a mail.
+    /// The cursor for mailing: reminders booked at this revision or later have not been considered for a
+    /// mail yet.
     pub next_mail: Revision,
-    /// Reminders that were due, but had not been queued when it became too late.
+    /// The number of reminders whose mail was due, but had not been queued by `mail_until`.
     pub missed: u32,
     /// Whether all its reminders have been deleted.
     pub is_finished: bool,

@@ -63,8 +63,9 @@ impl Rule for ReminderBook {
     }
 }
 
-/// Books a reminder of a whole sale, unless the buyer has one already, and returns it. `booked` gives it its
-/// place in the sale's list. `variant` replaces the chosen variant, if it is given.
+/// Books a reminder of a sale, unless the buyer has one already, and returns it. `sale` is never a
+/// variant's sale. `booked` sets the reminder's position in the sale's list, and `variant`, if given,
+/// replaces the chosen variant.
 pub(super) fn book(
     draft: &mut Draft<'_>,
     sale: &Sale,

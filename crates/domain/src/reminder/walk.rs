@@ -30,14 +30,14 @@ use crate::view::{RowSource, View as _};
 /// The most reminders that one log entry examines.
 const BATCH_MAX: usize = 128;
 
-/// What the next step through a list does.
+/// The next background task for a sale's reminders.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Task {
-    /// It extends sessions, starting with the reminder that was booked at this revision.
+    /// Extend the buyers' sessions, starting with the reminder that was booked at this revision.
     ExtendSessions(Revision),
-    /// It queues mails. The leader waits with this until the opening is near.
+    /// Queue the reminder mails. The leader starts this only when the opening is near.
     Mail,
-    /// It deletes reminders.
+    /// Delete the reminders.
     Delete,
 }
 
@@ -76,7 +76,8 @@ impl ReminderList {
     }
 }
 
-/// A duplicate command simply takes the next step.
+/// Processes the next batch of a sale's reminders. A duplicated command is harmless: it takes the
+/// following step.
 impl Rule for ReminderStep {
     const SINCE: Level = Feature::Reminders.level();
 

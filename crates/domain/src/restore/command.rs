@@ -31,12 +31,12 @@ pub struct EffectsRelease {
     pub is_forced: bool,
 }
 
-/// Takes from restored rows what would let a copy act as the live shop: its invitations and its ACME
-/// account, whose challenges the live shop would answer.
+/// Removes the invitations and the ACME account from restored data, so that a copy cannot act as the
+/// live shop. The live shop would answer that account's challenges.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CredentialsDrop {
-    /// Whether the rows are the live shop from now on. Otherwise they lose their connections too,
-    /// and order no certificate.
+    /// Whether the restored data is the live shop from now on. If not, it also loses its connections to
+    /// external services, and orders no TLS certificate.
     pub keeps_connections: bool,
 }
 
@@ -47,24 +47,26 @@ pub struct RestoreDeclare {
     pub purpose: RestorePurpose,
 }
 
-/// Records where a restore or a recovery left the earlier history.
+/// Records the point at which a restore or a recovery branched off from the shop's earlier history.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RestorePointSet(pub RestorePoint);
 
-/// Closes the shop, because the leader has found a later state of it in the bucket.
+/// Closes the shop, because the leader has found newer data for it in the backup bucket.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleDataReport {
     /// A description of the later state found in the bucket, shown in the alarm.
     pub reason: String,
-    /// If the data was set back, the last revision that it shares with the bucket.
+    /// If the shop's data was rolled back, the last revision that it has in common with the backup
+    /// bucket.
     pub shared_until: Option<Revision>,
 }
 
-/// Records in the audit log the refund of a payment without an order. At level 6, it follows the refund
-/// and tells the buyer. From level 7 on, it precedes the refund, and [`LostPaymentClose`] follows.
+/// Records in the audit log that a payment without an order is refunded. At feature level 6, this
+/// command comes after the refund and notifies the buyer. From level 7 on, it comes before the refund,
+/// and [`LostPaymentClose`] follows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnknownPaymentRefund {
-    /// Who had the money.
+    /// The payment provider that received the payment.
     pub provider: Provider,
     /// The provider's id for the payment.
     pub provider_ref: String,
@@ -75,7 +77,7 @@ pub struct UnknownPaymentRefund {
 /// Records the provider's answer to the refund of a payment without an order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostPaymentClose {
-    /// Who had the money.
+    /// The payment provider that received the payment.
     pub provider: Provider,
     /// The provider's id for the payment.
     pub provider_ref: String,
@@ -83,7 +85,7 @@ pub struct LostPaymentClose {
     pub is_returned: bool,
 }
 
-/// Records a step of a reopening.
+/// Records a step of an attempt to reopen the shop after a restore.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReopeningReport {
     /// The attempt that the step belongs to.
@@ -92,20 +94,21 @@ pub struct ReopeningReport {
     pub step: ReopeningStep,
 }
 
-/// A step of a reopening.
+/// A step of an attempt to reopen the shop after a restore.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ReopeningStep {
-    /// An attempt takes the lease, which no other may hold.
+    /// An attempt to reopen the shop begins, and takes the lease that keeps other attempts from running.
     Begin,
     /// The attempt is still running.
     Renew,
-    /// The attempt has claimed the bucket, and compared the shop with it.
+    /// The attempt has claimed the backup bucket, and compared the shop's data with it.
     Compare,
     /// The attempt has ended without opening the shop.
     Abort,
-    /// The bucket was cleaned up after a withdrawal, or a late comparison has found nothing.
+    /// The backup bucket was cleaned up after an aborted attempt, or a comparison with it after the shop
+    /// reopened has found nothing missing.
     Finish,
-    /// A late comparison has found lost orders.
+    /// A comparison with the backup bucket, made after the shop reopened, has found lost orders.
     FindLostOrders,
 }
 

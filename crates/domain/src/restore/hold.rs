@@ -1,4 +1,5 @@
-//! What the hold after a restore means for other rules.
+//! Whether the shop may sell and run timers while it is on hold after a restore, or its data is out of
+//! date.
 
 use super::row::{Restored, StaleData};
 use crate::audit::AuditEntry;
@@ -18,11 +19,11 @@ use crate::view::{RowSource, View as _};
 /// | `Stale` | no | no | no |
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ShopMode {
-    /// Nothing is held.
+    /// The shop is open, and runs normally.
     Open,
-    /// The data was restored, and no operator has reopened the shop. It has this feature level.
+    /// The data was restored, and no operator has reopened the shop. Holds the data's feature level.
     Restored(Level),
-    /// The shop is closed, because its bucket has a later state than this data.
+    /// The shop is closed, because its backup bucket has newer data.
     Stale,
 }
 
@@ -38,8 +39,8 @@ impl ShopMode {
         }
     }
 
-    /// Returns the mode after the writes that a decision has made so far. As in every rule, the level
-    /// is the one from before the decision.
+    /// Returns the shop's mode (open, restored or stale), including the writes that this decision has
+    /// made so far. As in every rule, the feature level is the one from before the decision.
     pub(crate) fn after(draft: &Draft<'_>) -> Self {
         match Self::of(&draft.after()) {
             Self::Restored(_) => Self::Restored(draft.level()),
@@ -57,8 +58,8 @@ impl ShopMode {
         }
     }
 
-    /// Returns whether timers run. An order that looks unpaid may have been paid in the time that the
-    /// data lacks, so it must not expire.
+    /// Returns whether timers run. After a restore, an order that looks unpaid may have been paid in the
+    /// lost period, so it must not expire.
     pub const fn runs_timers(self) -> bool {
         match self {
             Self::Open => true,

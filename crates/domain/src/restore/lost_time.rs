@@ -1,4 +1,5 @@
-//! What may have happened in the time that a restore has lost, and what the restore has stopped.
+//! What may have happened in the period that a restore has lost, and which sales and products the
+//! restore has stopped.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -34,8 +35,8 @@ pub fn may_change_orders(action: &Action) -> bool {
         )
 }
 
-/// Returns whether a sale's draw must wait until staff resume the sale. It was due in the time that
-/// the latest restore has lost, so buyers may already have seen other winners.
+/// Returns whether a sale's draw must wait until staff resume the sale. That applies if the draw was due
+/// in the period that the latest restore has lost, because buyers may already have seen other winners.
 pub fn is_draw_held(view: &dyn RowSource, sale: &Sale) -> bool {
     sale.paused && view.get::<RestorePoint>(()).is_some_and(|it| sale.opens_at <= it.lost_until)
 }
@@ -44,15 +45,15 @@ pub fn is_draw_held(view: &dyn RowSource, sale: &Sale) -> bool {
 /// state staff have set since.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Stopped {
-    /// Whole sales.
+    /// The paused sales. A sale with variants is listed by its parent sale.
     pub sales: BTreeSet<SaleId>,
     /// Products and variants.
     pub products: BTreeSet<ProductId>,
 }
 
 impl Stopped {
-    /// Reads them from the audit log, in which every release has recorded the commands of a restore.
-    /// Both sets are empty unless the shop is on hold.
+    /// Reads the sales and products that a restore has stopped from the audit log, where every release
+    /// records the commands of a restore. Both sets are empty unless the shop is on hold.
     pub fn read(view: &dyn RowSource) -> Self {
         let mut stopped = Self::default();
         for entry in audit_since_restore(view) {
@@ -66,8 +67,8 @@ impl Stopped {
     }
 }
 
-/// Returns whether staff have removed the connection to the bucket since the restore for which the shop
-/// is on hold.
+/// Returns whether staff have disconnected the backup bucket since the restore that put the shop on
+/// hold.
 pub fn was_bucket_removed(view: &dyn RowSource) -> bool {
     audit_since_restore(view)
         .iter()
@@ -79,15 +80,15 @@ pub fn is_rehearsal(view: &dyn RowSource) -> bool {
     if let Some(point) = view.get::<RestorePoint>(()) {
         return point.is_rehearsal;
     }
-    // A restore below level 6 records no point. Its purpose is known until the reopening, and after
-    // that a copy is recognised by not ordering certificates.
+    // Below feature level 6, a restore stores no `RestorePoint`. Use its declared purpose, which is kept
+    // until the shop reopens. After that, a copy is recognised by its paused certificate orders.
     match view.get::<RestorePurpose>(()) {
         Some(purpose) => *purpose == RestorePurpose::Rehearsal,
         None => view.get::<Acme>(()).is_some_and(|acme| acme.is_paused),
     }
 }
 
-/// Returns the audit entries from the restore on, or none unless the shop is on hold.
+/// Returns the audit entries from the latest restore on. Returns none if the shop is not on hold.
 fn audit_since_restore(view: &dyn RowSource) -> Vec<Arc<AuditEntry>> {
     let Some(restored) = view.get::<Restored>(()) else { return Vec::new() };
     let first = (restored.row.created.revision, 0);

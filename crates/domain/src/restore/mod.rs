@@ -1,7 +1,7 @@
-//! The hold after a restore. After a restore or a recovery, the outside world may know more than
-//! the rows do. No effect is carried out and, from level 2 on, nothing is sold until an operator
-//! releases the hold. From level 6 on, timers stand still too, and a shop also closes if its bucket
-//! has a later state. From level 7 on, the progress of a reopening is a row.
+//! The hold on a shop after a restore or a recovery, when the outside world may know of events that the
+//! rows lack. Until an operator releases the hold, no mail or provider call is carried out and, from
+//! feature level 2 on, nothing is sold. From level 6 on, timers stop too, and a shop also closes if its
+//! backup bucket has newer data. From level 7 on, the progress of reopening the shop is stored in a row.
 
 pub mod command;
 pub mod history;

@@ -25,7 +25,8 @@ use crate::rule::Rule;
 /// For how long the mail about a refunded payment is worth sending: 30 days.
 const LETTER_LIFE_MS: i64 = 30 * 24 * 3_600_000;
 
-/// Refuses a step that does not fit the stage, or whose attempt does not hold the lease.
+/// The refusal for a reopening step that does not fit the current stage, or whose attempt does not hold
+/// the lease.
 const OUT_OF_TURN: Refusal = Refusal::IdInUse;
 
 impl Rule for ReopeningReport {
@@ -56,7 +57,8 @@ impl Rule for ReopeningReport {
             }
             _ => return Err(OUT_OF_TURN),
         };
-        // Each renewal must change the row, because the leader watches its version.
+        // Write the row even if the stage is unchanged: the leader watches its version to see that the
+        // lease is renewed.
         draft.put(Reopening { stage, ..(*row).clone() });
         Ok(Done::Accepted)
     }
@@ -73,7 +75,8 @@ fn begin(draft: &mut Draft<'_>, attempt: u64) -> Result<Done, Refusal> {
     Ok(Done::Accepted)
 }
 
-/// Ends the reopening when the shop opens, or leaves the comparison with the bucket to the leader.
+/// Updates the reopening's progress when the shop opens. Deletes it if the shop was compared with its
+/// backup bucket, and otherwise records that the leader must still do that.
 pub(super) fn open(draft: &mut Draft<'_>, restored_to: Millis) {
     if !draft.has(Feature::ReopeningProgress) {
         return;

@@ -12,7 +12,7 @@ use crate::payment::row::Provider;
 /// The shop is on hold after a restore or a recovery for as long as this row exists.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Restored {
-    /// What happened after this log time may be missing.
+    /// The log time that the data was restored to. Anything later may be missing.
     pub to: Millis,
     /// Version and stamps.
     pub row: RowStamp,
@@ -34,11 +34,12 @@ impl Row for Restored {
 /// What the operator said that the restored data is for. The row exists for as long as [`Restored`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RestorePurpose {
-    /// It is the real shop, so its admins are told of alarms even while it is on hold.
+    /// The data is the real shop, so its admins are told of alarms even while it is on hold.
     RealShop,
     /// The data is a copy for a rehearsal, and must not call any external service.
     Rehearsal,
-    /// The operator did not say. It behaves as a copy, and becomes the real shop when it is reopened.
+    /// The operator stated no purpose. The data behaves as a copy, and becomes the real shop when it is
+    /// reopened.
     Unstated,
 }
 
@@ -52,15 +53,18 @@ impl Row for RestorePurpose {
     fn key(&self) {}
 }
 
-/// Where the latest restore or recovery left the earlier history. The row stays after the reopening.
+/// The point at which the latest restore or recovery branched off from the shop's earlier history. The
+/// row stays after the shop reopens.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RestorePoint {
-    /// The incarnation that the data came from, and the last revision of it that the data has. It is
-    /// unknown if the restore ran below level 6.
+    /// The number of the cluster history (incarnation) that the data came from, and the last revision of
+    /// that history in the data. `None` if the restore ran below feature level 6.
     pub base: Option<(u32, Revision)>,
-    /// The latest time at which the earlier history may have changed something.
+    /// The end of the lost period: the latest time at which the shop may have changed something before
+    /// the restore.
     pub lost_until: Millis,
-    /// If the operator chose to go back in time, they gave up all changes until this time.
+    /// If the operator chose to restore an earlier point in time, the time up to which they gave up all
+    /// changes.
     pub given_up_until: Option<Millis>,
     /// Whether the data is a copy for a rehearsal.
     pub is_rehearsal: bool,
@@ -83,14 +87,16 @@ impl Row for RestorePoint {
     fn key(&self) {}
 }
 
-/// The shop is closed, because its bucket has a later state. A restore or a recovery deletes the row.
+/// While this row exists, the shop is closed because its backup bucket has newer data. A restore or a
+/// recovery deletes the row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleData {
     /// A description of the later state found in the bucket, shown in the alarm.
     pub reason: String,
     /// The log time at which the shop closed.
     pub since: Millis,
-    /// If the data was set back, the last revision that it shares with the bucket.
+    /// If the shop's data was rolled back, the last revision that it has in common with the backup
+    /// bucket.
     pub shared_until: Option<Revision>,
 }
 
@@ -105,13 +111,13 @@ impl Row for StaleData {
     fn key(&self) {}
 }
 
-/// The progress of a reopening. While the shop is on hold, it also serves as a lease: only the attempt
-/// that it names may go on.
+/// The progress of reopening the shop after a restore. While the shop is on hold, this row is also a
+/// lease: only the attempt that it names may continue.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reopening {
     /// A random number that identifies one run of the reopening.
     pub attempt: u64,
-    /// How far that run has got.
+    /// The stage that the reopening attempt has reached.
     pub stage: ReopeningStage,
     /// The log time that the data was restored to.
     pub restored_to: Millis,
@@ -124,13 +130,16 @@ pub struct Reopening {
 pub enum ReopeningStage {
     /// The attempt is running, and may have written to the bucket.
     Begun,
-    /// It has claimed the bucket, and has then compared the shop with it.
+    /// The attempt has claimed the backup bucket, and then compared the shop's data with it.
     Compared,
-    /// It was refused or abandoned, so what it has written to the bucket must be deleted.
+    /// The attempt was refused or abandoned, so what it has written to the backup bucket must be
+    /// deleted.
     Aborted,
-    /// The shop has opened without a comparison with its bucket, which the leader must make up for.
+    /// The shop has opened without being compared with its backup bucket, so the leader must still do
+    /// that.
     Uncompared,
-    /// That comparison has found changes of orders that the shop lacks.
+    /// The comparison with the backup bucket, made after the shop opened, has found changes to orders
+    /// that the shop lacks.
     OrdersLost,
 }
 
@@ -157,7 +166,7 @@ impl Row for Reopening {
 /// provider has answered, so an interruption cannot lose the mail to the buyer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostPayment {
-    /// Who has the money.
+    /// The payment provider that holds the money.
     pub provider: Provider,
     /// The provider's id for the payment.
     pub provider_ref: String,

@@ -1,4 +1,4 @@
-//! Transactions with their breakdown by tax rate, and the transactions that a balance of transfers causes.
+//! Builds transactions with their breakdown by tax rate, including those for an order's bank transfers.
 
 use super::transaction::{Transaction, TransactionKind};
 use crate::kernel::value::Millis;
@@ -54,11 +54,13 @@ impl Booking {
     /// that move the tax to a new date of payment, or transfers to a new tax country.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let others = Transaction::between(before, order, now).into_iter();
-        // A duplicate payment can come in the same millisecond as the one that paid.
+        // Check whether the order was already paid, because a duplicate payment can have the same
+        // timestamp as the one that paid it.
         let was_paid = before.is_some_and(|it| it.paid_at().is_some());
         let booked = |it: Transaction| match it.kind {
             TransactionKind::Payment if was_paid => Self::of(it, None),
-            // The refund that it reverses may be gone from the order.
+            // Use the earlier state of the order, because the reversed refund may have been removed from
+            // it.
             TransactionKind::Reversal if it.provider.is_none() => Self::of(it, before),
             TransactionKind::Payment
             | TransactionKind::Refund
@@ -69,8 +71,8 @@ impl Booking {
         let others: Vec<_> = others.map(booked).collect();
         let mut all: Vec<_> =
             of_transfers(before, order, now).into_iter().map(|it| Self::of(it, None)).collect();
-        // A deposit has no tax. The tax of the whole order belongs to the day on which it was paid, and moves
-        // with that day if staff correct a transfer.
+        // Partial payments carry no tax. The tax of the whole order is booked on the day on which it was
+        // paid, and moves if staff correct a transfer and so change that day.
         if before.and_then(Order::paid_at) != order.paid_at() {
             for (state, sign) in before.map(|it| (it, -1)).into_iter().chain([(order, 1)]) {
                 if let Some(at) = state.paid_at()
@@ -146,10 +148,10 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
     all
 }
 
-/// Returns the corrections that move an unpaid order's transfers to another country, if a new
-/// address has changed its tax country. A later sale, refund or reversal is booked in the new
-/// country, so the money has to be there. Each pair has the date of its transfer, as a reversal
-/// does, so that they cancel out in every month.
+/// Returns the corrections that move an unpaid order's transfers to another country, if a new address
+/// has changed its tax country. This is needed because a later sale, refund or reversal is booked in the
+/// new country. Each pair of corrections has the date of its transfer, as a reversal does, so that they
+/// cancel out in every month.
 fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
     if before.booked_country() == order.booked_country() {
         return Vec::new();

@@ -68,7 +68,8 @@ impl Transaction {
         let known = before.map_or(0, |it| it.payment.captures.len());
         let captures =
             (0u32..).zip(&order.payment.captures).skip(known).map(|(position, _)| position);
-        // The transfers themselves are the transactions, not the captures that were made from them.
+        // Skip captures that were made from recorded bank transfers, because the transfers themselves
+        // are booked.
         let captures = captures.filter(|it| !order.payment.is_from_balance(*it));
         let mut all: Vec<_> = captures
             .map(|it| Self::payment(order, it, order.payment.received_at(it).unwrap_or(now)))
@@ -142,8 +143,8 @@ impl Transaction {
         let refunds = refunds::listed(order);
         let mut all = Vec::new();
         for (capture, _) in (0u32..).zip(&order.payment.captures) {
-            // A capture that did not pay for the order was refunded on arrival, so the refund's
-            // time dates it.
+            // A capture that did not pay for the order was refunded on arrival, so use the refund's time
+            // as the time of the capture.
             let refunded_at =
                 refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
             // Only the first capture has paid the order.
@@ -162,8 +163,8 @@ impl Transaction {
                 // The shop never owed this refund, and no money moved.
                 continue;
             }
-            // A failed refund is booked once. A later refund counts only for what exceeds the
-            // retry.
+            // A failed refund is booked once, and stays owed. Of a later refund, only the part above
+            // that owed amount is booked.
             let owed = to_retry.entry(refund.capture).or_default();
             let part = refund.amount.saturating_sub(*owed).max(0);
             *owed = if has_failed {

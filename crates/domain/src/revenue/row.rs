@@ -13,7 +13,7 @@ pub const fn quarter_of(at: Millis) -> Millis {
     Millis::new(at.get().saturating_sub(at.get().rem_euclid(QUARTER_MS)))
 }
 
-/// A quarter of an hour in which money moved.
+/// The revenue of one quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Revenue {
     /// When it began.

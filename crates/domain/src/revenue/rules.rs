@@ -45,7 +45,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
             sums.push((now, account, Sums { orders: 0, paid, refunded }));
             continue;
         }
-        // Money counts on the day of its transaction, which for a transfer may be an earlier one.
+        // Count money on the day of its transaction, which for a bank transfer may be before the day it
+        // was recorded.
         for booking in Booking::between(before, order, now) {
             let Transaction { kind, at, amount, .. } = booking.transaction;
             let is_income = matches!(kind, TransactionKind::Payment | TransactionKind::Correction);

@@ -8,7 +8,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{CountryCode, Currency, Millis, Revision};
 use crate::kernel::version::Versioned;
 
-/// A quarter of an hour in which money moved.
+/// The sums by country and tax rate for one quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TaxSums {
     /// When it began.

@@ -13,7 +13,7 @@ use crate::payment::row::Provider;
 pub struct Transaction {
     /// The log entry that recorded it.
     pub stamp: Stamp,
-    /// Its position among the transactions of that entry.
+    /// Its position among the transactions of the same log entry.
     pub position: u16,
     /// When the money came, or its refund was granted.
     pub at: Millis,
@@ -21,7 +21,8 @@ pub struct Transaction {
     pub kind: TransactionKind,
     /// The order.
     pub order: OrderId,
-    /// The order's number: its ticket, and its position.
+    /// The order's number: the revision of the log entry that placed it, and its position among that
+    /// entry's orders.
     pub number: Option<(Revision, u16)>,
     /// Minor units; negative if they leave the shop.
     pub amount: i64,

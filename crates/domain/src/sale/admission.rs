@@ -1,4 +1,4 @@
-//! How a sale admits buyers: by a draw, at a pace, by person, with a code.
+//! How a sale admits buyers: its draw, admission rate, per-person limit and access codes.
 
 use std::ops::RangeInclusive;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::draw::plan::DrawPlan;
 use crate::kernel::identity::LimitBy;
 
-/// The slowest and the fastest pace.
+/// The allowed range for a sale's admission rate, in waitlist entries per second.
 pub const ADMIT_PER_SECOND: RangeInclusive<u32> = 1..=100_000;
 
 /// How a sale admits buyers. The default is first come, first served, for anybody; everything else
@@ -27,13 +27,13 @@ pub struct Admission {
 /// New values for an [`Admission`]; `None` leaves a field as it is.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AdmissionChanges {
-    /// Only before the opening, and before anybody has entered.
+    /// The new plan for the draw. It can change only before the opening, and before anybody has entered.
     pub draw: Option<Option<Box<DrawPlan>>>,
-    /// A new pace, or none.
+    /// The new limit on admissions per second. `Some(None)` removes it.
     pub per_second: Option<Option<u32>>,
-    /// Applies to later orders and entries.
+    /// What counts as one person. A change applies only to later orders and waitlist entries.
     pub limit_by: Option<Option<LimitBy>>,
-    /// Applies to later orders and entries.
+    /// Whether an access code is required. A change applies only to later orders and waitlist entries.
     pub needs_code: Option<bool>,
 }
 

@@ -14,7 +14,8 @@ use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
 const HOUR_SECONDS: i64 = 3_600;
-/// A draw's winners may be offline: half a day gives them time to sleep and read their mail.
+/// The default time to pay in a sale with a draw. Winners may be offline, and half a day gives them time
+/// to sleep and read their mail.
 const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * HOUR_SECONDS;
 /// The time to pay that is proposed to a shop that takes bank transfers. It covers a long weekend.
 pub const TRANSFER_PAY_WITHIN_SECONDS: i64 = 5 * 24 * HOUR_SECONDS;
@@ -39,8 +40,8 @@ impl SafeDefaults {
     }
 }
 
-/// Returns the warnings about a whole sale, as the rows are in `view`. A closed sale and a variant's sale have
-/// none.
+/// Returns the warnings about a sale's probably unintended settings, given the rows in `view`. A closed
+/// sale and a variant's sale have none.
 pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     if sale.closed || sale.extra.parent.is_some() {
         return Vec::new();
@@ -56,7 +57,8 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     let pay_within_ms = sale.pay_within_ms.unwrap_or_else(|| view.settings().pay_within_ms);
     let takes_transfers = view.shop().profile.payment_instructions.is_some()
         && parts.iter().any(|it| it.price.amount > 0);
-    // The day before is allowed, because the shop's time zone may be behind UTC.
+    // Accept a first day of shipping up to one day before the sale's creation, because the shop's time
+    // zone may be behind UTC.
     let yesterday = Date::of(created_at.plus(-TRANSFER_MS));
     [
         (Warning::DrawPayTime, is_draw && pay_within_ms < HOUR_SECONDS.saturating_mul(1_000)),
@@ -73,8 +75,8 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     .collect()
 }
 
-/// Returns whether a new sale names no first day of shipping, although that of its product's last sale is still
-/// ahead. `view` must not have the new sale yet.
+/// Returns whether a new sale has no first day of shipping, although its product's previous sale has one
+/// that is still in the future. `view` must not contain the new sale yet.
 pub(super) fn forgets_pre_order(view: &dyn RowSource, sale: &Sale) -> bool {
     if sale.extra.ships_from.is_some() {
         return false;

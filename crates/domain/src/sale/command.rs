@@ -10,7 +10,7 @@ use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::value::{Millis, Money};
 use crate::kernel::version::Versioned;
 
-/// The error code for a window that is accepted only with `allow_past`.
+/// The error code for a sale's opening or closing time that is accepted only with `allow_past`.
 pub const NEEDS_ALLOW_PAST: &str = "needs_allow_past";
 
 /// `POST /v1/admin/sales`
@@ -38,7 +38,7 @@ pub struct SaleCreate {
     pub disclosure: Disclosure,
     /// Whether customers may join a waitlist.
     pub waitlist: bool,
-    /// Whether staff insist on a window that looks like a typo.
+    /// Whether staff confirm an opening or closing time that looks like a typo.
     pub allow_past: bool,
     /// For a parent product, in place of `units`: the units of each variant. From level 2 on.
     pub variants: Vec<(ProductId, u64)>,
@@ -58,7 +58,7 @@ optional_fields! {
         /// Whether only staff see the sale until it is published.
         #[since(NextDrop)]
         pub is_draft: bool,
-        /// Whether the units that the available stock lacks are added as new ones.
+        /// Whether to add new units if the product's available stock is too low for the sale.
         #[since(NextDrop)]
         pub restocks: bool,
         /// Its own pick-up instructions, 1..=1,000 characters.
@@ -103,7 +103,8 @@ pub struct SaleUpdate {
 optional_fields! {
     /// The optional fields of a [`SaleUpdate`].
     pub struct SaleUpdateExtra {
-        /// New first day of shipping; `Some(None)` uses the product's. A closed sale takes it too.
+        /// The new first day of shipping. `Some(None)` uses the product's. It can be changed even after
+        /// the sale has closed.
         #[since(NextDrop)]
         pub ships_from: Option<Option<Date>>,
         /// `Some(false)` publishes a draft. A published sale cannot become a draft again.
@@ -169,7 +170,7 @@ pub struct SaleClose {
 /// `POST /v1/admin/sales/{id}/variants`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SaleVariantAdd {
-    /// The whole sale.
+    /// The sale to add the variant to. It must not be a variant's sale.
     pub id: SaleId,
     /// A variant of its product.
     pub product: ProductId,
@@ -182,7 +183,7 @@ pub struct SaleVariantAdd {
 /// `POST /v1/admin/sales/{id}/cancellations`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SaleCallOff {
-    /// The whole sale.
+    /// The sale to call off. It must not be a variant's sale.
     pub id: SaleId,
     /// The reason given to its customers, 1..=200 characters.
     pub reason: String,

@@ -1,4 +1,4 @@
-//! When the plan of a sale changes: its product has a new price or another variant, or staff call it
+//! Changes to an existing sale: following a new product price, adding a variant, and calling the sale
 //! off.
 
 use std::sync::Arc;
@@ -99,7 +99,7 @@ impl Rule for SaleVariantAdd {
         if product.discontinued {
             return Err(Refusal::ProductDiscontinued { product: product.id });
         }
-        // An open sale keeps the price that it opened with.
+        // An open sale keeps the price that it opened with, so a new variant gets that price by default.
         let has_its_price = sale.takes_new_price(draft.now())
             || (sale.extra.follows_product && product.extra.has_own_price);
         let price = if has_its_price { self.price } else { self.price.or(Some(sale.price)) };

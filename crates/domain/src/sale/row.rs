@@ -14,12 +14,12 @@ use crate::seeded::values as seeded;
 /// How much of a sale's stock the public sees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum Disclosure {
-    /// The numbers.
+    /// The exact numbers of units.
     #[default]
     Exact,
-    /// None, low or plenty.
+    /// Only a rough level of stock: none, low or plenty.
     Bucketed,
-    /// Only the phase.
+    /// No numbers, only the sale's phase, such as open or sold out.
     Hidden,
 }
 
@@ -66,11 +66,12 @@ pub struct Sale {
     pub paused: bool,
     /// Whether customers may join a waitlist when it is sold out.
     pub waitlist: bool,
-    /// Over for good; its leftover went back to the product.
+    /// Whether the sale has closed for good. Its leftover units went back to the product's general
+    /// stock.
     pub closed: bool,
     /// Whether `sale.opened` was published.
     pub opened: bool,
-    /// When its next timer is due: opening, closing or promotion.
+    /// When its next timer is due: to open it, close it, or serve its waitlist.
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -93,13 +94,13 @@ optional_fields! {
         pub earlier_openings: Vec<Millis>,
         /// When staff called it off.
         pub called_off_at: Option<Millis>,
-        /// The first day of shipping for its orders, in place of the product's. This and the later
-        /// fields are from level 6 on.
+        /// The first day of shipping for its orders, which overrides the product's. This field and the
+        /// ones after it need at least feature level 6.
         pub ships_from: Option<Date>,
         /// Whether only staff see it.
         pub is_draft: bool,
-        /// For a draft: the units that it takes from general stock when it is published. They are on
-        /// public sale until then.
+        /// For a draft sale: the number of units to take from general stock when it is published. Until
+        /// then, they stay on public sale.
         pub units_to_take: u64,
         /// For a draft: the new units that were added for it. They are removed if it is never published.
         pub units_added: u64,
@@ -159,8 +160,8 @@ pub fn ships_from(product: &Product, sale: Option<&Sale>) -> Option<Date> {
 }
 
 impl Sale {
-    /// Returns whether this sale groups the sales of several variants. Such a parent has no stock
-    /// of its own.
+    /// Returns whether this sale groups the sales of several variants. If so, it has no stock of its
+    /// own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
     }

@@ -45,8 +45,8 @@ const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 /// How often a draw with entries can be postponed.
 const POSTPONEMENTS_MAX: usize = 100;
 
-/// Once a log entry has this many changes, a closed sale leaves dropping its per-person rows to the
-/// next entry.
+/// Once a log entry has this many changes, deleting a closed sale's per-person rows is left to the next
+/// entry.
 const FORGET_CHANGES_MAX: usize = 1_000;
 
 const DAY: i64 = 24 * 60 * 60 * 1000;
@@ -129,8 +129,8 @@ impl SaleUpdate {
         errors.require(has_line, "/waitlist", "needed_by_draw")
     }
 
-    /// Returns whether the update sets only the price, the one field that a variant's sale has of
-    /// its own.
+    /// Returns whether the update sets only the price, which is the only field that a variant's sale
+    /// does not inherit.
     fn has_only_price(&self) -> bool {
         self.price.is_some() && self.extra == SaleUpdateExtra::default() && self.keeps_other_terms()
     }
@@ -144,7 +144,7 @@ impl SaleUpdate {
             && self.keeps_other_terms()
     }
 
-    /// Returns whether the update sets nothing besides the price and its optional fields.
+    /// Returns whether the update changes nothing but the price and the optional fields in `extra`.
     fn keeps_other_terms(&self) -> bool {
         (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
             && (self.per_customer_limit, self.pay_within_ms) == (None, None)
@@ -317,7 +317,8 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
     Ok(done(draft, &sale))
 }
 
-/// Changes a sale. Once it is open, its opening is fixed, and so is its price unless it is paused.
+/// Updates a sale. Once it is open, its opening time cannot change, and its price can change only while
+/// it is paused.
 fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> {
     // The admission fields are validated below, after they are merged with the sale's current values.
     command.check().refuse_except(&["/admit", "/opening", "/waitlist"])?;

@@ -1,7 +1,8 @@
-//! Where a new sale gets its units: from its product's general stock, or as new ones.
+//! Where a new sale gets its units: from its product's general stock, or as newly added ones.
 //!
-//! A draft must change nothing that the public sees. So it leaves units that are on public sale in general
-//! stock, and takes them when it is published. If it is discarded, the new units that it got are removed again.
+//! A draft sale must change nothing that the public sees. So units that are on public sale stay in
+//! general stock until the draft is published. If the draft is discarded, the units that were added for
+//! it are removed again.
 
 use super::command::SaleCreateExtra;
 use super::row::Sale;
@@ -24,9 +25,9 @@ pub(super) fn require(
     require_units(&pool_of(draft, PoolId::Product(product)), UnitState::Available, needed)
 }
 
-/// Creates the stock pool of a new sale, and moves `units` into it. Those that general stock lacks are added
-/// as new units. For a draft, it only notes in `sale` the units that are on public sale. The caller writes
-/// the sale.
+/// Creates the stock pool of a new sale, and moves `units` into it from general stock, adding new units
+/// if there are too few. For a draft sale, units that are on public sale stay in general stock, and are
+/// only counted in `sale`. The caller stores the sale.
 pub(super) fn stock(draft: &mut Draft<'_>, sale: &mut Sale, units: u64) {
     let general = PoolId::Product(sale.product);
     open_pool(draft, PoolId::Sale(sale.id));
@@ -45,8 +46,8 @@ pub(super) fn stock(draft: &mut Draft<'_>, sale: &mut Sale, units: u64) {
     allot(draft, sale, units.saturating_sub(sale.extra.units_to_take));
 }
 
-/// Moves the units that a published sale had left in general stock into it, as far as they are still
-/// available. Does nothing for a draft. The caller writes the sale.
+/// Moves into a published sale the units that it left in general stock while it was a draft, as far as
+/// they are still available. Does nothing for a draft. The caller stores the sale.
 pub(super) fn take_rest(draft: &mut Draft<'_>, sale: &mut Sale) {
     if sale.extra.is_draft {
         return;
@@ -59,8 +60,8 @@ pub(super) fn take_rest(draft: &mut Draft<'_>, sale: &mut Sale) {
     }
 }
 
-/// Counts new units that a draft gets or loses after it was created, so that [`discard`] removes as many as it
-/// has added in all.
+/// Updates the count of units that were added for a draft sale, when its stock is adjusted after its
+/// creation. [`discard`] removes that many.
 pub(crate) fn note_added(draft: &mut Draft<'_>, sale: &Sale, reason: Reason, units: u64) {
     if !sale.extra.is_draft || !draft.has(Feature::RepeatedDrops) {
         return;

@@ -7,7 +7,7 @@ use crate::kernel::value::{Millis, Revision, Sealed, Stamp, constant_time_eq};
 /// Recovery codes that a user gets at a time.
 pub const RECOVERY_CODES: usize = 10;
 
-/// How long a setup waits for its first code: enough to install an app.
+/// How long the user has to confirm a new second factor with its first code: enough to install an app.
 const SETUP_MS: i64 = 30 * 60 * 1000;
 
 /// What codes are checked against.

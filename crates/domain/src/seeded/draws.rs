@@ -14,8 +14,8 @@ use crate::view::View as _;
 use crate::waitlist::row::WaitlistEntry;
 
 /// Returns `draw`, whose list of entries is about to be frozen, unchanged. If the deliberate bug
-/// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which then waits behind the
-/// draw.
+/// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which is then served after the draw's
+/// entries.
 pub(crate) fn to_freeze(draft: &mut Draft<'_>, mut draw: Draw) -> Draw {
     let Some(last) = draw.entries.checked_sub(1) else {
         return draw;

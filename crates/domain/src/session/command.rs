@@ -40,7 +40,7 @@ pub struct SessionOpenWithCode {
 pub struct SessionRotate {
     /// Which session.
     pub id: SessionId,
-    /// The generation that the token names.
+    /// The refresh token's generation: how often the session had been renewed when the token was issued.
     pub generation: u32,
 }
 

@@ -8,7 +8,7 @@ use crate::kernel::value::{Millis, Revision, RowStamp};
 use crate::kernel::version::Level;
 use crate::user::row::User;
 
-/// The longest life of an issued session.
+/// The longest lifetime of a session that the seller's own server opens for a customer.
 pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
 /// Returns how long the previous refresh token still yields the same successor, counted from its
@@ -19,8 +19,8 @@ pub const fn rotation_grace_ms(level: Level) -> i64 {
 
 /// Logins that one user may have open.
 const LOGINS_MAX: usize = 10;
-/// Sessions for one customer that a shop's server may have open: one for each page that asks for a
-/// token, for as long as it lives.
+/// The most open sessions that the seller's own server may have for one customer. Each page that asks
+/// for a token uses one, until that token expires.
 const ISSUED_MAX: usize = 100;
 
 /// How a session was opened.
@@ -51,7 +51,8 @@ pub struct Session {
     pub user: UserId,
     /// How it was opened.
     pub kind: SessionKind,
-    /// The epoch of the user in which it was opened.
+    /// The user's `token_epoch` when the session was opened. The session ends when that epoch is
+    /// incremented.
     pub epoch: u32,
     /// The number of the key that its refresh tokens are made with.
     pub refresh_key: u32,
@@ -82,9 +83,9 @@ impl Session {
 }
 
 indexes! {
-    /// Logins of a user, by the entry that opened them.
+    /// Logins of a user, by the log entry that opened them.
     LoginsByUser(1054, "logins_by_user", IndexKind::Stored): (UserId, Revision, SessionId);
-    /// Sessions for a customer that a shop's server opened, by the entry that opened them.
+    /// Sessions that the seller's own server opened for a customer, by the log entry that opened them.
     IssuedByUser(1062, "issued_by_user", IndexKind::Stored): (UserId, Revision, SessionId);
     /// Sessions by the instant at which they end.
     SessionsByEnd(1055, "sessions_by_end", IndexKind::Stored): (Millis, SessionId);

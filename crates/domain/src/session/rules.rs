@@ -116,7 +116,8 @@ pub fn acting_role(
     let session = session.filter(|session| session.user == id && session.is_open(user, now));
     match session.ok_or(Refusal::SessionClosed)?.kind {
         SessionKind::Login => Ok(user.map_or(Role::Customer, |user| user.role)),
-        // An issued session always has the customer role, even if the user has since become staff.
+        // A session opened by the seller's own server always has the customer role, even if the user has
+        // since become staff.
         SessionKind::Issued => Ok(Role::Customer),
     }
 }
@@ -198,7 +199,7 @@ fn rotate(draft: &mut Draft<'_>, command: SessionRotate) -> Result<Done, Refusal
     let is_previous = command.generation.checked_add(1) == Some(session.generation);
     let grace_ms = seeded::grace_ms(rotation_grace_ms(draft.level()));
     if is_previous && now < session.rotated_at.plus(grace_ms) {
-        // Nothing is written, so a repeat extends neither the grace period nor the session.
+        // A repeated renewal writes nothing, so it extends neither the grace period nor the session.
         return Ok(Done::Session(session));
     }
     draft.delete::<Session>(command.id);

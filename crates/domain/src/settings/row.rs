@@ -23,7 +23,7 @@ pub(super) const DAY: i64 = 24 * HOUR;
 pub struct Settings {
     /// How long an order may stay unpaid: 1 min..=14 days.
     pub pay_within_ms: i64,
-    /// How far a running confirmation may push `pay_by`: 1 min..=10 min.
+    /// How far payment attempts may extend an order's payment deadline, `pay_by`: 1 min..=10 min.
     pub confirm_grace_ms: i64,
     /// Tries per payment: 1..=10.
     pub pay_attempts: u32,
@@ -34,19 +34,22 @@ pub struct Settings {
     pub max_pending_orders: u32,
     /// Entries on the waitlist of one pool: 1..=5,000,000.
     pub waitlist_cap: u32,
-    /// Only outages longer than this extend holds: 1 s..=1 h.
+    /// Only cluster outages longer than this extend the deadlines of unpaid orders: 1 s..=1 h.
     pub outage_grace_min_ms: i64,
-    /// The most that one outage extends a hold: 0..=24 h.
+    /// The most that one cluster outage extends the deadline of an unpaid order: 0..=24 h.
     pub outage_grace_max_ms: i64,
-    /// `paid` to `shipping`, 1 min..=30 days; `None`: only by staff.
+    /// How long until a timer moves an order from `paid` to `shipping`: 1 min..=30 days. With `None`,
+    /// only staff do that.
     pub ship_after_ms: Option<i64>,
-    /// `shipping` to `delivered`, 1 min..=30 days; `None`: only by staff.
+    /// How long until a timer moves an order from `shipping` to `delivered`: 1 min..=30 days. With
+    /// `None`, only staff do that.
     pub deliver_after_ms: Option<i64>,
-    /// `delivered` to `confirmed`: 1 min..=90 days.
+    /// How long until a timer moves an order from `delivered` to `confirmed`: 1 min..=90 days.
     pub return_window_ms: i64,
-    /// `return_requested` to `returned`: 1 min..=30 days; `None`: only by staff.
+    /// How long until a timer moves an order from `return_requested` to `returned`: 1 min..=30 days.
+    /// With `None`, only staff do that.
     pub return_after_ms: Option<i64>,
-    /// How long receipts are kept: 1 h..=7 days.
+    /// How long the outcome stored under an idempotency key is kept: 1 h..=7 days.
     pub receipt_retention_ms: i64,
     /// How long events stay readable: 1 h..=90 days.
     pub event_retention_ms: i64,
@@ -62,8 +65,8 @@ pub struct Settings {
     pub ledger_retention_ms: Option<i64>,
     /// Whether staff need a second factor. From level 2 on.
     pub require_second_factor: bool,
-    /// The log entry that last switched `require_second_factor`; earlier logins keep their roles.
-    /// The rule sets it.
+    /// The revision at which `require_second_factor` was last switched. Logins from before it keep their
+    /// roles. The update rule sets this, and ignores the value in the command.
     pub second_factor_since: Revision,
     /// What counts as one person in sales without their own `limit_by`. From level 2 on.
     pub limit_by: LimitBy,
@@ -102,9 +105,9 @@ impl Default for Settings {
     }
 }
 
-/// Shortest and longest hold that a sale or the setting may ask for.
+/// The shortest and longest time to pay that a sale or the shop's settings may have.
 pub const PAY_WITHIN_MS: RangeInclusive<i64> = MINUTE..=14 * DAY;
-/// The longest hold at level 1.
+/// The longest time to pay at feature level 1.
 pub(crate) const LEVEL_1_HOLD_MS: i64 = DAY;
 
 /// The highest cap on a waitlist.
@@ -172,20 +175,21 @@ optional_fields! {
         /// Whether new orders are paid in the seller's other shop.
         #[since(OtherShop)]
         pub is_checkout_external: bool,
-        /// Whether that shop may add tax to their totals.
+        /// Whether the seller's other shop, which handles checkout, may add tax to the totals of orders.
         #[since(OtherShop)]
         pub adds_external_tax: bool,
         /// How many mails a buyer's own acts may cause in a day; `None` for [`BUYER_MAILS_DEFAULT`].
         #[since(MailCap)]
         pub buyer_mails_per_day: Option<u32>,
-        /// How long an order is held once its buyer has chosen a bank transfer in the other shop; `None`
-        /// for no longer than any other order.
+        /// How long an order keeps its units after its buyer has chosen a bank transfer in the seller's
+        /// other shop. With `None`, it gets no extra time.
         #[since(ComparedStates)]
         pub external_transfer_ms: Option<i64>,
         /// Whether admins have turned the daily mail off.
         #[since(DailyMail)]
         pub is_daily_mail_off: bool,
-        /// How long a short hold lasts; `None` for [`COMMIT_WITHIN_DEFAULT_MS`].
+        /// How long a reservation from the storefront lasts unless its buyer commits to it; `None` for
+        /// [`COMMIT_WITHIN_DEFAULT_MS`].
         #[since(ShortHolds)]
         pub commit_within_ms: Option<i64>,
     }
@@ -194,11 +198,12 @@ optional_fields! {
 /// The default of `buyer_mails_per_day`.
 pub const BUYER_MAILS_DEFAULT: u32 = 20;
 
-/// The default length of a short hold.
+/// The default time that a buyer has to commit to a reservation from the storefront.
 pub const COMMIT_WITHIN_DEFAULT_MS: i64 = 30 * MINUTE;
 
 impl SettingsExtra {
-    /// Returns how long a short hold lasts: `commit_within_ms`, or its default.
+    /// Returns the time that a buyer has to commit to a reservation from the storefront:
+    /// `commit_within_ms`, or its default.
     pub fn short_hold_ms(&self) -> i64 {
         self.commit_within_ms.unwrap_or(COMMIT_WITHIN_DEFAULT_MS)
     }

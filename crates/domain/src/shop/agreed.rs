@@ -7,7 +7,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Revision;
 use crate::view::{RowSource, View as _};
 
-/// What the shop's profile promised at one point of the log.
+/// The terms, returns policy and delivery time that the shop's profile had at one revision.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Agreed {
     /// The terms of sale.
@@ -33,7 +33,8 @@ impl Agreed {
     }
 }
 
-/// Stores the promises of the profile `before`, if the new profile `now` changes them.
+/// Saves the returns policy and delivery time of the old profile `before`, and whether it had terms, if
+/// the new profile `now` changes any of these.
 pub(super) fn keep_former(draft: &mut Draft<'_>, before: &Profile, now: &Profile) {
     let until = draft.stamp().revision;
     let former = promises(before, until);

@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 /// The shop's pick-up instructions before they were changed. From level 7 on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FormerPickUp {
-    /// The log entry that replaced them.
+    /// The log entry that replaced these pick-up instructions.
     pub until: Revision,
     /// `None` if the shop had none.
     pub instructions: Option<String>,

@@ -26,7 +26,8 @@ pub const SHIPPING_RULES_MAX: usize = 50;
 /// The most countries in one shipping rule.
 pub const RULE_COUNTRIES_MAX: usize = 300;
 
-/// The one row, from level 2 on. While it is absent, the profile is empty.
+/// The single row with the shop's profile, from feature level 2 on. While it is absent, the profile is
+/// empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Shop {
     /// The profile.
@@ -75,7 +76,7 @@ optional_fields! {
         /// Whether buyers have the function to withdraw from the contract.
         #[since(Withdrawals)]
         pub withdrawal: bool,
-        /// The tags of its languages, its own first. No rule reads this, or what follows.
+        /// The shop's language tags, with its main language first. No rule reads this field.
         #[since(Storefront)]
         pub languages: Vec<String>,
         /// How its pages look.
@@ -94,7 +95,7 @@ optional_fields! {
 }
 
 optional_fields! {
-    /// A shop's choices for its pages. The words are those of the API.
+    /// The appearance of the shop's pages. The string values are the same as in the API.
     pub struct Look {
         /// Light or dark; without one, the reader's system decides.
         pub color_scheme: Option<String>,

@@ -1,4 +1,5 @@
-//! Every version of the shop's terms and promises, so that it can show what a buyer accepted.
+//! Every version of the shop's terms, returns policy and delivery time, kept to show what a buyer
+//! accepted.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,10 +30,11 @@ impl Row for Terms {
     }
 }
 
-/// What the profile promised to buyers before one of these texts was changed. From level 6 on.
+/// The returns policy and delivery time that the shop's profile had before a change, and whether it had
+/// terms. From feature level 6 on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FormerPromises {
-    /// The log entry that replaced them.
+    /// The log entry that replaced these texts.
     pub until: Revision,
     /// Whether the shop had terms. Their text is in [`Terms`].
     pub has_terms: bool,

@@ -14,7 +14,8 @@ use crate::rule::Rule;
 
 const DAY_SECONDS: u32 = 86_400;
 
-/// Offsets of a zone that the shop has left in the meantime are ignored.
+/// Stores the UTC offsets of the shop's time zone. Ignores them if the shop has switched to another zone
+/// in the meantime.
 impl Rule for ZoneOffsetsSet {
     const SINCE: Level = Feature::LegalPeriods.level();
 

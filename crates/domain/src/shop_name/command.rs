@@ -1,4 +1,4 @@
-//! An operator's changes to the list of names, and what nodes report about it.
+//! An operator's changes to the shop's list of domain names, and what nodes report about it.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,8 @@ use super::row::{ChangeKind, NameFault};
 use crate::acme::row::AcmeCertificate;
 use crate::kernel::version::Versioned;
 
-/// Adds a name, makes it the shop's address, or removes it. A repeated request changes nothing.
+/// Adds a domain name, makes it the shop's main address, or removes it. A repeated request changes
+/// nothing.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NameChange {
     /// What to do. `Use` adds the name if it is missing.
@@ -20,16 +21,17 @@ pub struct NameChange {
 /// A node's report about the list of names, a certificate order or a probe.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum NameReport {
-    /// Creates the list, unless it exists, and moves the shop's single certificate into it.
+    /// Creates the list of domain names, unless it exists, and moves the shop's existing certificate
+    /// into it.
     Created {
         /// The name in the leader's settings.
         name: String,
-        /// Whether `www.` and that name lead to the same hosts, and should be listed too.
+        /// Whether the `www.` form of `name` points to the same hosts, and should be listed too.
         has_www: bool,
     },
-    /// A step of an order.
+    /// A step of a TLS certificate order.
     Order {
-        /// The name that it is for.
+        /// The domain name that the certificate is for.
         name: String,
         /// The step that the certificate order has reached.
         step: OrderStep,
@@ -41,20 +43,20 @@ pub enum NameReport {
         /// The IP addresses.
         addresses: Vec<String>,
     },
-    /// What is wrong with the addresses now, if anything.
+    /// The current problem, if any, with the IP addresses that the shop's domain names point to.
     Fault(Option<NameFault>),
 }
 
 /// A step of an order for one name's certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderStep {
-    /// The order waits, because these addresses do not answer challenges.
+    /// The certificate order waits, because these IP addresses do not answer ACME challenges.
     Waiting(String),
-    /// The order is about to be sent.
+    /// The certificate order is about to be sent.
     Begun,
     /// The authority has issued the certificate.
     Issued(AcmeCertificate),
-    /// The order has failed.
+    /// The certificate order has failed.
     Failed {
         /// The reason, in words for an operator.
         problem: String,
@@ -66,11 +68,13 @@ pub enum OrderStep {
 /// The kinds of failure that are retried differently.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum FailureCause {
-    /// The authority could not be called, so the attempt counts against none of its limits.
+    /// The certificate authority could not be reached, so the attempt counts against none of its rate
+    /// limits.
     NotConnected,
     /// The authority has refused the order, or sent something unusable.
     Refused,
-    /// The authority has refused the order, and an address of the name did not answer our own probe either.
+    /// The certificate authority has refused the order, and one of the domain's IP addresses did not
+    /// answer our own probe either.
     RefusedWhileUnreachable,
     /// The authority has asked us to wait for this many milliseconds.
     RetryAfter(i64),

@@ -1,7 +1,8 @@
-//! The shop's names in DNS. The first is its address, and the others redirect pages to it.
+//! The shop's domain names. The first is its main address, and page requests to the others are
+//! redirected to it.
 //!
-//! Each name has its own certificate and its own schedule of orders, so a name that fails cannot hold
-//! the others back. They share the account in the [`Acme`](crate::acme::Acme) row.
+//! Each name has its own TLS certificate and its own schedule for ordering it, so a name that fails
+//! cannot delay the others. They share the account in the [`Acme`](crate::acme::Acme) row.
 
 pub mod command;
 pub mod row;

@@ -18,7 +18,7 @@ pub struct ShopNames {
     pub all: Vec<ListedName>,
     /// The addresses that have answered a probe, the oldest first.
     pub reached: Vec<ReachedAddress>,
-    /// What is wrong with the addresses now.
+    /// The current problem, if any, with the IP addresses that the shop's domain names point to.
     pub fault: Option<NameFault>,
     /// The latest changes, the oldest first. Mails to the admins refer to them.
     pub changes: Vec<RecordedChange>,
@@ -31,17 +31,20 @@ pub struct ListedName {
     pub name: String,
     /// Its newest certificate.
     pub certificate: Option<AcmeCertificate>,
-    /// When the next order is due.
+    /// When the next certificate order is due.
     pub next_at: Millis,
-    /// Orders that have failed since the last one that succeeded.
+    /// The number of certificate orders that have failed since the last one that succeeded.
     pub failures: u32,
-    /// How many of those failures may count against the authority's rate limits.
+    /// How many of the failed certificate orders may count against the certificate authority's rate
+    /// limits.
     pub refusals: u32,
-    /// Orders that were begun since the last result. A leader may have died during each.
+    /// The number of certificate orders that were begun since the last reported result. The leader may
+    /// have died during each.
     pub unfinished: u32,
-    /// Why the last order failed, or what the next one waits for.
+    /// Why the last certificate order failed, or what the next one waits for.
     pub problem: Option<String>,
-    /// The last order failed while an address did not answer, so another is worth trying once all do.
+    /// Whether the last certificate order failed while one of the domain's IP addresses did not answer.
+    /// If so, it is worth retrying once all of them do.
     pub awaits_addresses: bool,
 }
 
@@ -67,7 +70,7 @@ pub struct NameFault {
     pub is_confirmed: bool,
 }
 
-/// What can be done to the list.
+/// A kind of change to the shop's list of domain names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
@@ -121,8 +124,8 @@ impl ShopNames {
         let Some(other) = acme.certificate.as_ref().filter(|it| it.name != configured) else {
             return Self { all: vec![first], ..Self::default() };
         };
-        // The stored due time is for renewing the old name's certificate, unless the new name was
-        // already tried.
+        // The stored due time is the renewal time of the old name's certificate, so the new name is due
+        // at once. If the new name was already tried, keep the stored time.
         let is_untried = acme.failures == 0 && acme.unfinished == 0;
         let first = ListedName {
             next_at: if is_untried { Millis::default() } else { first.next_at },

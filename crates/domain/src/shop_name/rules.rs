@@ -22,7 +22,7 @@ use crate::shop::row::{Shop, URL_CHARS_MAX};
 const NAME_CHARS_MAX: usize = 253;
 /// The longest IPv6 address.
 const ADDRESS_CHARS_MAX: usize = 45;
-/// Beyond this many, the oldest record of an address that has answered is dropped.
+/// The most records of IP addresses that have answered a probe. Beyond this, the oldest is dropped.
 const REACHED_MAX: usize = 512;
 /// How many changes are kept for the mails about them.
 const CHANGES_MAX: usize = 32;
@@ -85,10 +85,10 @@ impl Rule for NameChange {
 }
 
 impl NameChange {
-    /// Returns the `url` that the profile must have after this change, so that links in mails lead
-    /// to the shop's address. `None` if it stays as it is, as when it names another front end. The
-    /// URL changes only if a name is put to use, or its own host is removed. A profile without a
-    /// URL gets `default_url` when a name is put to use.
+    /// Returns the `url` that the shop's profile needs after this change, so that links in mails lead to
+    /// the main domain name. Returns `None` if the URL stays, as when it points to another front end. It
+    /// changes only if a name becomes the main one, or the URL's own host is removed. A profile without
+    /// a URL gets `default_url` when a name becomes the main one.
     fn profile_url(
         &self,
         current: Option<&str>,

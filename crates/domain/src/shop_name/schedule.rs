@@ -13,13 +13,15 @@ const MINUTE_MS: i64 = 60_000;
 const RETRY_MINUTES: [i64; 6] = [1, 10, 30, 60, 120, 240];
 /// The wait between attempts once `RETRY_MINUTES` is exhausted.
 const WAIT_MAX_MS: i64 = 360 * MINUTE_MS;
-/// The wait of a name without a valid certificate while the authority cannot be called.
+/// The retry delay for a domain name without a valid certificate, while the certificate authority cannot
+/// be reached.
 const RECONNECT_MS: i64 = 10_000;
-/// The wait after an order whose leader reported no result. It doubles each time.
+/// The retry delay after a certificate order for which the leader reported no result. It doubles each
+/// time.
 const TAKE_OVER_MS: i64 = 20_000;
 /// The longest wait that an authority can ask for: a week, the period of Let's Encrypt's longest limit.
 const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
-/// The most characters of the URL of a directory.
+/// The maximum length of an ACME directory URL, in characters.
 const URL_CHARS_MAX: usize = 500;
 
 /// Records a step of a TLS certificate order in `entry`. `Issued` stores the certificate and clears
@@ -41,7 +43,8 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
             field::require(certificate.name == entry.name, "/name", "invalid")?;
             field::text("/directory", &certificate.directory, URL_CHARS_MAX)?;
             field::credentials(&certificate.sealed)?;
-            // With a clock that is far ahead, every new certificate would be due at once.
+            // Ignore a renewal time that has already passed. If the clock is far ahead, every new
+            // certificate would otherwise be renewed at once.
             let next_at = Some(certificate.renews_at()).filter(|at| now < *at);
             *entry = ListedName {
                 certificate: Some(certificate.clone()),
@@ -65,10 +68,11 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
 }
 
 /// Returns the milliseconds until the next certificate order, after a failure that `entry` does not
-/// count yet. The wait grows with earlier failures, unless the authority named a delay, which is
-/// clamped between `RECONNECT_MS` and `RETRY_AFTER_MAX_MS`. After a failed connection, it ends by
-/// the time the certificate expires, but lasts at least `RECONNECT_MS`, and exactly that without a
-/// certificate.
+/// count yet. The wait grows with earlier failures. If the authority named a delay, that is used
+/// instead, clamped between `RECONNECT_MS` and `RETRY_AFTER_MAX_MS`.
+///
+/// After a failed connection, the wait ends by the time the certificate expires, but lasts at least
+/// `RECONNECT_MS`. Without a certificate, it is exactly `RECONNECT_MS`.
 fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
     let back_off = |earlier: u32| {
         let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));
@@ -78,7 +82,7 @@ fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
         FailureCause::RetryAfter(ms) => ms.clamp(RECONNECT_MS, RETRY_AFTER_MAX_MS),
         FailureCause::Refused | FailureCause::RefusedWhileUnreachable => back_off(entry.refusals),
         FailureCause::NotConnected => {
-            // The wait ends when the certificate expires: from then on, every second is an outage.
+            // Retry by the time the certificate expires, because the shop has an outage from then on.
             let end = entry.certificate.as_ref().map_or(now, |it| it.expires_at);
             back_off(entry.failures).min(end.get().saturating_sub(now.get())).max(RECONNECT_MS)
         }

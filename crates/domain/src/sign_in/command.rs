@@ -35,9 +35,9 @@ pub struct SignInRequest {
     pub email: EmailIndex,
     /// The new code.
     pub code: SignInCode,
-    /// Fresh id of the mail.
+    /// A fresh id for the mail with the code.
     pub effect: EffectId,
-    /// The mail with the code, sealed for that id.
+    /// The mail with the code, encrypted and bound to the id in `effect`.
     pub letter: Sealed,
     /// Its optional fields.
     #[serde(skip)]

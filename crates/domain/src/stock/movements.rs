@@ -91,7 +91,7 @@ fn write(
     );
     draft.put(pool);
     let Cause { order, note, .. } = cause;
-    // The draft sets `by_node`.
+    // `by_node` is a placeholder here: `record_movement` sets it.
     draft.record_movement(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
 }
 
@@ -100,8 +100,8 @@ pub(crate) fn pool_of(draft: &mut Draft<'_>, id: PoolId) -> Arc<Pool> {
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
-/// Returns the pool that holds a pool's free units: itself, or the product's pool if it belongs to
-/// a closed sale.
+/// Returns the pool that holds the free units of `pool`: the product's pool if `pool` belongs to a
+/// closed sale, and otherwise `pool` itself.
 pub(crate) fn free_units_of(draft: &mut Draft<'_>, pool: PoolId) -> PoolId {
     let PoolId::Sale(id) = pool else { return pool };
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))

@@ -112,13 +112,15 @@ pub enum Reason {
     Scrap,
     /// scrapped -> available, by staff.
     Unscrap,
-    /// Paired rows between a product's pool and its sale's.
+    /// Units are allotted between a product's general stock and its sale. Each of the two pools gets a
+    /// ledger row.
     Allot,
-    /// Paired rows: what a closed sale gives back.
+    /// A closed sale returns its leftover units to general stock. Each of the two pools gets a ledger
+    /// row.
     Leftover,
-    /// available -> held, an order.
+    /// Available units become held, because an order was placed.
     Hold,
-    /// held -> sold, a capture.
+    /// Held units become sold, because their order was paid.
     Pay,
     /// held -> available: expired, failed, or canceled while unpaid.
     Release,
@@ -181,14 +183,15 @@ pub struct Movement {
     pub reason: Reason,
 }
 
-/// The units of one sale that one customer holds or bought, and their open hold there.
+/// How many units of one sale a customer holds or has bought, and their unpaid order in that sale, if
+/// any.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Usage {
     /// The sale.
     pub sale: SaleId,
     /// The customer.
     pub customer: UserId,
-    /// The units that this customer holds or has bought (S5).
+    /// The units that this customer holds or has bought (invariant S5).
     pub used: u64,
     /// The customer's `payment_pending` order on this sale, if there is one (D8).
     pub holding: Option<OrderId>,

@@ -11,7 +11,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// Ten years: more than any deadline of a shop.
+/// How far the test clock may be advanced: ten years, more than any deadline of a shop.
 pub const AHEAD_MAX_MS: i64 = 3_650 * 24 * 60 * 60 * 1_000;
 
 impl Rule for ClockAdvance {

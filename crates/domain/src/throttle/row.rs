@@ -24,7 +24,7 @@ pub const SLOTS: u32 = 1 << 18;
 /// Wrong passwords since the last right one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LoginFailures {
-    /// Derived from the address and the device.
+    /// The key of this row, derived from the e-mail address and the kind of device.
     pub slot: u32,
     /// The address; `None` once a second address has failed in this slot. A correct password then
     /// clears nothing, so that nobody can clear the failures of others.

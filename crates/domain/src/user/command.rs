@@ -112,7 +112,7 @@ pub struct EmailChangeRequest {
     pub mac: [u8; 32],
     /// Fresh id of the mail.
     pub effect: EffectId,
-    /// The mail with the code, sealed for that id.
+    /// The mail with the code, encrypted and bound to the id in `effect`.
     pub letter: Sealed,
 }
 
@@ -133,7 +133,7 @@ pub struct EmailChangeConfirm {
     pub mailbox: Digest,
     /// Fresh id of the mail.
     pub effect: EffectId,
-    /// The notice to the old address, sealed for that id.
+    /// The notice to the old address, encrypted and bound to the id in `effect`.
     pub letter: Sealed,
 }
 

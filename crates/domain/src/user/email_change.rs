@@ -94,8 +94,8 @@ impl Rule for EmailChangeConfirm {
         end_issued(draft, &user, Change::NewAddress);
         for purpose in CodePurpose::ALL {
             email_code::revoke(draft, (purpose, old_index));
-            // An earlier owner's reset link must not open this account, and an old proof must not
-            // create a second account.
+            // Revoke the codes of the new address too. A reset link sent to its earlier owner must not
+            // open this account, and an old verification of it must not create a second account.
             email_code::revoke(draft, (purpose, email_index));
         }
         for device in [Device::Unknown, Device::Known] {

@@ -1,4 +1,5 @@
-//! What each change of an account ends. `docs/operate/accounts.md` has the same table.
+//! Which sessions, codes and mails each change of an account invalidates. `docs/operate/accounts.md` has
+//! the same table.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use crate::view::View as _;
 
 /// The most queued mails that an erasure deletes. Any others fail later, for lack of an address.
 const MAILS_MAX: usize = 1_000;
-/// The most requests for a new address that an account keeps open.
+/// The most pending requests to change the e-mail address that an account can have.
 const ADDRESS_REQUESTS_MAX: usize = 16;
 
 /// A change of an account.
@@ -37,19 +38,19 @@ pub(crate) enum Change {
 /// A kind of session, code or mail that a change of the account can invalidate.
 #[derive(Clone, Copy)]
 enum Issued {
-    /// All sessions, except one that sets a new password.
+    /// All sessions, except the one from which a new password is set.
     Sessions,
     /// Reset links, sign-in codes, and the codes that confirm a new address, with their unsent mails.
     Access,
-    /// The codes for a withdrawal, with their unsent mails.
+    /// The codes with which a buyer withdraws from a contract, and their unsent mails.
     WithdrawalCodes,
     /// All other unsent mails.
     Mails,
 }
 
 impl Change {
-    /// Returns what this change ends. API keys are not among it: they belong to programs, and work only
-    /// while their owner is active.
+    /// Returns the kinds of session, code and mail that this change invalidates. API keys are never
+    /// included: they belong to programs, and work only while their owner is active.
     const fn ends(self) -> &'static [Issued] {
         use Issued::{Access, Mails, Sessions, WithdrawalCodes};
         match self {
@@ -57,15 +58,16 @@ impl Change {
                 &[Sessions, Access, WithdrawalCodes]
             }
             Self::NewAddress | Self::SecondFactor => &[Access, WithdrawalCodes],
-            // A blocked buyer keeps the right to withdraw.
+            // Withdrawal codes stay valid, because a blocked buyer keeps the right to withdraw from a
+            // contract.
             Self::Blocking => &[Sessions, Access],
             Self::Erasure => &[Sessions, Access, WithdrawalCodes, Mails],
         }
     }
 }
 
-/// Ends what a change of the account makes invalid. `user` is its row from before the change. Below
-/// feature level 7, this ends only sessions.
+/// Invalidates the sessions, codes and mails that must not outlive this change of the account. `user` is
+/// the row from before the change. Below feature level 7, only sessions are ended.
 pub(crate) fn end_issued(draft: &mut Draft<'_>, user: &User, change: Change) {
     let address = user.account.as_ref().map(|account| account.email_index);
     for issued in change.ends() {
@@ -111,8 +113,8 @@ fn drop_mails(draft: &mut Draft<'_>, user: &User) {
     }
 }
 
-/// Records in an account that it has asked for a code at a new address, so that a change can end that
-/// code.
+/// Records in a user's row that they requested a code for a new e-mail address, so that a later change
+/// of the account can invalidate that code.
 pub(super) fn note_address_request(
     draft: &mut Draft<'_>,
     id: UserId,

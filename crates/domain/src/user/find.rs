@@ -18,7 +18,8 @@ pub fn by_email(view: &dyn RowSource, email: EmailIndex) -> Option<UserId> {
     found.into_iter().map(|(_, id)| id).find(is_it)
 }
 
-/// More than one match is practically impossible; the scan still needs a bound.
+/// The most users read for one prefix of an e-mail hash. More than one match is practically impossible,
+/// but the scan needs a limit.
 const SAME_HEAD_MAX: usize = 8;
 
 /// Returns the ids of up to 100 admins who have an account, and are neither blocked nor erased.

@@ -50,14 +50,15 @@ pub struct User {
     pub role: Role,
     /// Whether the user may act.
     pub status: UserStatus,
-    /// Sessions of an earlier epoch are closed.
+    /// A counter that revokes sessions: those opened under an earlier value are closed.
     pub token_epoch: u32,
     /// When the epoch was last incremented. Older tokens from a shop's own issuer are refused.
     pub epoch_at: Option<Millis>,
     /// The user's data key, wrapped by a version of the master key. All their personal data is
     /// sealed under it, including addresses. `None` until they have any personal data.
     pub data_key: Option<Sealed>,
-    /// What they sign in with; none for a shop's own users.
+    /// The e-mail address and credentials that they sign in with. `None` for users of the shop's own
+    /// token issuer.
     pub account: Option<Account>,
     /// The user's identity at a shop's own token issuer: issuer and subject. Their id is a hash of
     /// both, so no index is needed.
@@ -81,8 +82,8 @@ optional_fields! {
         pub claim: Option<Digest>,
         /// Their recent logins that were opened with a sign-in code. From level 3 on.
         pub code_sessions: Vec<SessionId>,
-        /// The new addresses for which they have lately asked for a code, each with the MAC of that code.
-        /// This and the later fields are set from level 7 on.
+        /// The new e-mail addresses for which they recently requested a code, each with the MAC of that
+        /// code. This field and the ones after it are set from feature level 7 on.
         pub address_requests: Vec<(EmailIndex, [u8; 32])>,
         /// The notices to their former addresses that may still be unsent.
         pub former_address_mails: Vec<EffectId>,
@@ -144,9 +145,9 @@ impl User {
 indexes! {
     /// Users by the first half of the hash of their e-mail address.
     UsersByEmail(1050, "users_by_email", IndexKind::Stored): (u128, UserId);
-    /// Users by the entry that created them.
+    /// Users by the log entry that created them.
     UsersByTicket(1051, "users_by_ticket", IndexKind::Stored): (Revision, UserId);
-    /// Staff by role (its position in [`Role`]) and by the entry that created them.
+    /// Staff by role (its position in [`Role`]) and by the log entry that created them.
     StaffByRole(1052, "staff_by_role", IndexKind::Stored): (u8, Revision, UserId);
     /// Admins who can sign in.
     ActiveAdmins(1053, "active_admins", IndexKind::Stored): UserId;

@@ -1,4 +1,4 @@
-//! The first entry of each quantity on a waitlist.
+//! Finds the earliest waitlist entry for each requested quantity.
 
 use std::iter::successors;
 
@@ -14,7 +14,7 @@ use crate::stock::row::Pool;
 use crate::stock::row::PoolId;
 use crate::view::View as _;
 
-/// The first entry of its quantity.
+/// The earliest waitlist entry among those that want the same quantity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Head {
     pub(crate) size: u8,
@@ -30,8 +30,8 @@ pub(crate) fn head(draft: &Draft<'_>, pool: PoolId, small: u8, large: u8) -> Opt
     }
     let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // The index does not include this decision's writes, so check the written entries too. At level
-    // 2, only those that a draw has passed count.
+    // The index does not include this decision's writes, so check the written entries too. At feature
+    // level 2, a written entry counts only if it is in a draw whose cursor has passed it.
     let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
     let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
     let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
@@ -51,8 +51,8 @@ pub(crate) fn each(draft: &Draft<'_>, pool: PoolId, large: u8) -> impl Iterator<
     successors(from(0), move |head| from(head.size.saturating_add(1)))
 }
 
-/// Returns the largest requested quantity that the available units can serve. Nobody gets more than
-/// the limit per customer, so that many units can serve any entry.
+/// Returns the largest requested quantity that the available units can serve. Nobody gets more than the
+/// per-customer limit, so once that many units are available, any entry can be served.
 pub(crate) fn size_max(draft: &Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> u8 {
     let available = pool.balances.available;
     let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())

@@ -7,17 +7,17 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// How late a turn may be without delaying the next, in microseconds: two periods of the leader's
-/// timer. A second's turns are spread over a second plus this slack, so that no second exceeds the
-/// rate.
+/// How late an admission from the waitlist may be without delaying the next, in microseconds: two
+/// periods of the leader's timer. Each second's admissions are spread over a second plus this slack, so
+/// that no second exceeds the rate.
 const SLACK_US: u64 = 40_000;
 
-/// The pace of one sale, over all its variants.
+/// The rate limiter for serving the waitlists of one sale, over all its variants.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Pace {
-    /// The whole sale.
+    /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// When the next turn is, in microseconds of log time.
+    /// When the next waitlist entry may be served, in microseconds of log time.
     pub next_us: u64,
     /// The sale whose waitlist had the last turn: the waitlists of variants take turns.
     pub line: SaleId,

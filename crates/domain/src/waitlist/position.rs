@@ -1,6 +1,6 @@
 //! The position of an entry on its waitlist.
 //!
-//! A position never grows: a newcomer gets a later ticket, and nobody moves.
+//! A position never grows, because new entries join at the end and existing ones are never reordered.
 
 use super::row::{WaitingByTicket, WaitlistEntry};
 use crate::draw::row::Draw;
@@ -51,7 +51,8 @@ pub fn ahead_in_draw(
     let Some(place) = place else {
         return Some(Ahead { at_most: listed.saturating_add(unreached), is_exact: true });
     };
-    // Which of the places in between were given up is only known when the cursor reaches them.
+    // This is an upper bound: whether an entrant between the draw's cursor and this place has left is
+    // only known when the cursor reaches them.
     let between = place.saturating_sub(draw.cursor).min(unreached.saturating_sub(1));
     let is_exact = between == 0 || unreached == draw.entries.saturating_sub(draw.cursor);
     Some(Ahead { at_most: listed.saturating_add(between), is_exact })

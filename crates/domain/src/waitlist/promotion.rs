@@ -87,11 +87,13 @@ fn changed(draft: &mut Draft<'_>) -> Vec<PoolId> {
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
-    // A draw's waitlist may be empty except for entries that staff removed.
+    // Include draws whose records changed, even if nobody is waiting: entries that staff removed may be
+    // all that is left.
     pools.extend(draft.written::<DrawReport>().map(|(_, it)| PoolId::Sale(it.sale)));
     pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
-        // A rewritten entry may have a lower quantity, or no longer be passed over.
+        // A changed waitlist entry may be servable now: it may want fewer units, or no longer be
+        // skipped.
         let rewritten = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_some());
         pools.extend(rewritten.filter(|(_, it)| it.is_waiting()).map(|(_, entry)| entry.pool));
     }
@@ -123,7 +125,7 @@ fn is_orderable(draft: &mut Draft<'_>, pool: PoolId) -> bool {
 
 /// Who is next on a waitlist.
 enum Turn {
-    /// The first listed entry that fits.
+    /// The first entry in the waitlist's index whose quantity is available.
     Listed(Head),
     /// The entry at the cursor of this draw.
     Drawn(Arc<Draw>),
@@ -307,8 +309,8 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let mut created = create_order(draft, &command);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
     if is_not_served || matches!(created, Err(Refusal::Backlog)) {
-        // The shipping rules have changed, or the country is not known yet: the buyer provides an
-        // address later.
+        // Retry with an address that the buyer provides later, because the shipping rules have changed
+        // or the country is not known yet.
         command.address = Some(ShipTo::Later);
         created = create_order(draft, &command);
     }
@@ -371,7 +373,8 @@ fn keep_due(draft: &mut Draft<'_>, pool: PoolId, at: Millis) {
         }
         PoolId::Sale(id) => {
             if let Some(sale) = draft.get::<Sale>(id) {
-                // The sale's own timer may be earlier: closing must not wait for the next turn.
+                // Keep the sale's own timer if it is earlier: closing the sale must not wait until its
+                // waitlist is next served.
                 let at = sale.next_timer().map_or(at, |own| own.max(draft.now()).min(at));
                 set_timer(draft, Arc::unwrap_or_clone(sale), Some(at));
             }

@@ -84,10 +84,11 @@ pub(crate) fn own(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<WaitlistEn
     rows.filter(|entry| entry.is_waiting()).collect()
 }
 
-/// Copies a saved address that is being removed into the entries that refer to it.
+/// Copies a saved address that is being removed into the waitlist entries that refer to it.
 ///
-/// Below feature level 3, [`head`] then skips these entries in this decision. Nobody is served out
-/// of turn: a removal frees no units, and promotion has already run.
+/// Below feature level 3, [`head`] skips these rewritten entries for the rest of this decision. That
+/// cannot serve anybody out of turn, because removing an address frees no units, and the waitlists have
+/// already been served.
 pub(crate) fn keep_copy(draft: &mut Draft<'_>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
@@ -116,7 +117,7 @@ pub(crate) fn end(
         | EntryEnd::RemovedByShop => EntryStatus::Closed,
     };
     places::end_entry(draft, entry, reason);
-    // When a sale closes, one notice goes to its whole waitlist instead.
+    // A closing sale sends no notice here, because one notice goes to its whole waitlist instead.
     let is_bought_for = reason == EntryEnd::Bought
         && draft.is_staff_act_on(entry.customer)
         && draft.has(Feature::Acts);
@@ -133,8 +134,9 @@ pub(crate) fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry, order: &Orde
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
-/// Returns how the order of a waitlist entry begins when it is served. An entry of a draw gets no
-/// short hold, because the draw has announced the time to pay.
+/// Returns how the order for a waitlist entry starts: as binding, as a reservation, or as a reservation
+/// with a short deadline. An entry of a draw never gets the short deadline, because the draw has
+/// announced the time to pay.
 pub(super) fn start_of(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Start {
     if !is_reserving(draft, entry.id) {
         Start::Binding
@@ -165,8 +167,8 @@ fn finish(
     if entry.is_unreached() && entry.is_ready() {
         draw::count(draft, entry.pool, entry.quantity, -1);
     }
-    // Return the entry's use of its access code. If it was promoted, its order has taken a use of
-    // its own.
+    // Give back the use of the access code that this entry took. If the entry became an order, that
+    // order has counted a use of its own.
     uses::count(draft, entry.access_code, -1);
     if let Some(sale) = entry.access_code.and_then(|_| sale_of(draft, entry)) {
         uses::keep(draft, &sale, entry.customer, entry.access_code, 1);
@@ -233,8 +235,8 @@ pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, 
     if !draft.has(Feature::KeptPlaces) {
         return;
     }
-    // Without a draw, this is checked at the entry's turn. A draw must know earlier, or units would
-    // be held back for the entry.
+    // Without a draw, an unpaid order is checked for when the entry is served. With a draw, the entry
+    // must be marked now, or units would be held back for it.
     if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {
         return;
     }

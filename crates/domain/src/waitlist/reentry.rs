@@ -1,8 +1,9 @@
-//! The places of a buyer whose lost order was entered again. From level 7 on.
+//! The waitlist entries of a buyer whose lost order staff have entered again after a restore. From
+//! feature level 7 on.
 //!
-//! An order ends its buyer's place in that line. But staff may have picked the wrong buyer, and an ended
-//! place cannot be restored. So the place lasts until the shop reopens, the order is paid in an open shop,
-//! or its turn comes. It goes on if the order was undone by then.
+//! An order normally ends its buyer's entry on that waitlist. But staff may have picked the wrong buyer,
+//! and an ended entry cannot be restored. So the entry stays until the shop reopens, the order is paid
+//! in an open shop, or the entry's turn comes. If the order was undone by then, the entry keeps waiting.
 
 use super::queue;
 use super::row::{EntryEnd, ServedEntry, WaitlistEntry};
@@ -13,14 +14,16 @@ use crate::order::row::{Order, Status};
 use crate::stock::row::PoolId;
 use crate::view::View as _;
 
-/// Records that a re-entered order has served the customer's entry in this line, if they have one.
+/// Marks the customer's entry on the pool's waitlist, if they have one, as served by `order`, a lost
+/// order that staff have entered again.
 pub(crate) fn note(draft: &mut Draft<'_>, customer: UserId, pool: PoolId, order: OrderId) {
     if let Some(entry) = queue::own(draft, customer).iter().find(|entry| entry.pool == pool) {
         draft.put(ServedEntry { entry: entry.id, order });
     }
 }
 
-/// Ends an entry if a re-entered order has served it, and returns whether it did.
+/// Ends a waitlist entry if it was served by a lost order that staff entered again, unless that order
+/// was canceled unpaid. Returns whether the entry was ended.
 pub(crate) fn end_if_served(draft: &mut Draft<'_>, id: WaitlistEntryId) -> bool {
     if !draft.has(Feature::ReenteredPlaces) {
         return false;
@@ -38,8 +41,8 @@ pub(crate) fn end_if_served(draft: &mut Draft<'_>, id: WaitlistEntryId) -> bool 
     true
 }
 
-/// Ends the entries that this order has served, or with `None` those of all orders. Staff enter such
-/// orders one by one, so there are few.
+/// Ends the waitlist entries that were served by `order`, a lost order that staff entered again. With
+/// `None`, does so for all such orders. Staff enter them one by one, so there are few.
 pub(crate) fn end_served(draft: &mut Draft<'_>, order: Option<OrderId>) {
     if !draft.has(Feature::ReenteredPlaces) {
         return;

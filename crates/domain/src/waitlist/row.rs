@@ -80,7 +80,7 @@ impl EntryEnd {
     }
 }
 
-/// One entry row. Its ticket is the log entry that created it.
+/// One waitlist entry. The log entry that created it decides who was first.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WaitlistEntry {
     /// `wle_...`
@@ -99,7 +99,7 @@ pub struct WaitlistEntry {
     pub status: EntryStatus,
     /// The order that it became.
     pub order: Option<OrderId>,
-    /// Why it ended without one.
+    /// Why the entry ended without becoming an order.
     pub reason: Option<EntryEnd>,
     /// The saved address that `address` is a copy of, from level 2 on and while it exists. The
     /// order uses that address as it is at promotion.
@@ -129,9 +129,9 @@ impl WaitlistEntry {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
-    /// Returns the entry's sort key on its waitlist: the revision at which it joined or, in a draw,
-    /// its drawn position. Entries that the draw has not reached yet sort last. Drawn positions
-    /// sort before those who join later, because each entrant used up a revision.
+    /// Returns the entry's sort key on its waitlist: the revision at which it joined or, in a draw, its
+    /// drawn position. Entries that the draw has not reached yet sort last. A drawn position is always
+    /// lower than the revision of a later entry, because each entrant used up one revision.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
@@ -159,8 +159,8 @@ indexes! {
     WaitlistEnded(1083, "waitlist_ended", IndexKind::Stored): (Millis, WaitlistEntryId);
     /// Waiting entries whose country is stored only inside their sealed address.
     WaitingWithoutCountry(1112, "waiting_without_country", IndexKind::Stored): WaitlistEntryId;
-    /// All entries of a pool, by ticket. These keys never change, so a mailing visits each entry
-    /// once.
+    /// All waitlist entries of a pool, by the revision at which they were created. These keys never
+    /// change, so a mailing visits each entry once.
     EntriesByPool(1121, "entries_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, WaitlistEntryId);
 }
@@ -258,7 +258,8 @@ impl Row for ReservingEntry {
     }
 }
 
-/// Marks a [`ReservingEntry`] whose reservation is to be a short hold. From level 6 on.
+/// Marks a [`ReservingEntry`] whose reservation will get a short deadline for the buyer to commit. From
+/// feature level 6 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ShortHoldEntry {
     /// The entry.
@@ -277,10 +278,10 @@ impl Row for ShortHoldEntry {
     }
 }
 
-/// How many turns of one account in one line have ended unpaid.
+/// How many orders that one account got from one waitlist have ended unpaid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnpaidTurns {
-    /// The line.
+    /// The pool whose waitlist the count is for.
     pub pool: PoolId,
     /// The account.
     pub customer: UserId,
@@ -300,7 +301,7 @@ impl Row for UnpaidTurns {
     }
 }
 
-/// A waiting entry that a re-entered order is about to end.
+/// Marks a waiting entry that is about to end, because staff have entered its buyer's lost order again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ServedEntry {
     /// The entry.

@@ -186,7 +186,7 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
         return Err(Refusal::EntryRemoved);
     }
     let cap = draft.settings().waitlist_cap;
-    // For a draw, the cap counts leaves, which remain even after their entries are withdrawn.
+    // For a draw, the cap counts everybody who has entered, including those who have left since.
     let taken = collecting.as_ref().map_or(pool.waiting, |draw| draw.entries);
     if taken >= cap && known.is_none() {
         return Err(Refusal::WaitlistFull { limit: cap });
@@ -201,7 +201,8 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     let entrant = match (&collecting, known) {
         (None, _) => None,
         (Some(_), Some(known)) => Some(*known),
-        // A node that has yet to learn of level 2 sends no salt.
+        // A node that does not know yet that the cluster is at feature level 2 sends no salt. Refuse its
+        // command for now.
         (Some(draw), None) => {
             Some(draw::add(draft, draw, customer, *id, salt.ok_or(Refusal::Backlog)?))
         }

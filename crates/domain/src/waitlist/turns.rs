@@ -1,7 +1,8 @@
-//! Turns that end unpaid.
+//! Counts the orders from a waitlist that end unpaid. From feature level 7 on.
 //!
-//! Two accounts could keep passing a unit to each other, each turn with a mail and a 24-hour hold. So an
-//! account's turns in a line become short and silent after it has let some lapse. From level 7 on.
+//! Two accounts could keep passing a unit to each other, each time causing a mail and a 24-hour hold. So
+//! once an account has let several such orders lapse, its later orders from that waitlist get a short
+//! hold and no mail.
 
 use super::row::UnpaidTurns;
 use crate::draft::Draft;
@@ -9,7 +10,8 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::stock::row::PoolId;
 
-/// How many of an account's turns may end unpaid before its turns become short and silent.
+/// Once this many of an account's orders from a waitlist have ended unpaid, its later ones get a short
+/// hold and no mail.
 const UNPAID_MAX: u8 = 3;
 
 fn count(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> u8 {
@@ -19,12 +21,13 @@ fn count(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> u8 {
     draft.get::<UnpaidTurns>((pool, customer)).map_or(0, |row| row.count)
 }
 
-/// Returns whether the customer's turns in this line are short and silent.
+/// Returns whether the customer has let so many orders from this waitlist lapse that further ones get a
+/// short hold and no mail.
 pub(crate) fn are_used_up(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> bool {
     count(draft, pool, customer) >= UNPAID_MAX
 }
 
-/// Counts a turn that has ended unpaid.
+/// Counts an order that the customer got from the pool's waitlist and left unpaid.
 pub(crate) fn note_unpaid(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) {
     let count = count(draft, pool, customer);
     if count < UNPAID_MAX && draft.has(Feature::UnpaidTurns) {

@@ -1,6 +1,7 @@
-//! Holding back free units for an entry of the draw that wants more than is available.
+//! Holds back free units for an entry of a draw that wants more than is available.
 //!
-//! The units are held back once, for the sale's time to pay, from later entries and direct orders.
+//! Later entries and direct orders cannot take those units. They are held back only once, for the sale's
+//! time to pay.
 
 use super::heads;
 use super::row::UnitsWait;

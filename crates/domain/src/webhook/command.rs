@@ -75,10 +75,10 @@ pub struct WebhookReplay {
 pub struct WebhookReport {
     /// Which webhook.
     pub id: WebhookId,
-    /// The version of the progress row that the round started from. A second report for that
+    /// The version of the progress row when this round of deliveries started. A second report for that
     /// version changes nothing.
     pub if_version: u64,
-    /// Everything up to here was delivered, or is not wanted.
+    /// All events up to this position were delivered, or are not subscribed to.
     pub after: EventPosition,
     /// Events between the last position and this revision were removed before they could be sent.
     pub missed_until: Option<Revision>,

@@ -78,11 +78,11 @@ impl Row for Webhook {
 pub struct WebhookProgress {
     /// Of which webhook.
     pub id: WebhookId,
-    /// Everything up to here was delivered, or is not wanted.
+    /// All events up to this position were delivered, or are not subscribed to.
     pub after: EventPosition,
     /// Rounds of deliveries that failed since the last success.
     pub failures: u32,
-    /// When the first of them failed.
+    /// When the current series of failed deliveries began.
     pub failing_since: Option<Millis>,
     /// The earliest time for the next delivery.
     pub next_at: Millis,

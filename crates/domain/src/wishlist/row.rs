@@ -61,7 +61,7 @@ impl Wish {
 }
 
 indexes! {
-    /// A customer's items, by the entry that put them on the list.
+    /// A customer's wishlist items, by the log entry that added them.
     WishlistByCustomer(1060, "wishlist_by_customer", IndexKind::Stored): (UserId, Revision, PoolId);
 }
 

@@ -14,7 +14,7 @@ struct Skew {
 }
 
 static CLOCK: Mutex<Option<Skew>> = Mutex::new(None);
-/// Read instead of the machine's clock.
+/// A simulated clock that, if set, is read instead of the machine's clock.
 static SOURCE: Mutex<Option<fn() -> i64>> = Mutex::new(None);
 
 /// Returns the injected clock error in milliseconds, including its drift so far, or 0 if none is

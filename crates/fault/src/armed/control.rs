@@ -1,6 +1,7 @@
-//! The control socket: one JSON object a line in, one JSON object a line out.
+//! The control socket for fault injection. Each request and each reply is one JSON object on a line.
 //!
-//! Plain threads and blocking reads: nothing here may depend on the runtime that is being broken.
+//! It uses plain threads and blocking reads, so that it does not depend on the async runtime that the
+//! faults are breaking.
 
 use std::fs::{self, Permissions};
 use std::io::{self, BufRead, BufReader, Write};

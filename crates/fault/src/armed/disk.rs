@@ -27,7 +27,7 @@ const ENOSPC: i32 = 28;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
     pub(super) action: Action,
-    /// `None`: any file.
+    /// The kind of file that the fault affects, or `None` for any file.
     pub(super) file: Option<File>,
     /// The fault is injected into one call out of this many.
     pub(super) every: u64,
@@ -36,7 +36,7 @@ pub(super) struct Plan {
 struct Disk {
     plan: Option<Plan>,
     calls: u64,
-    /// Calls that failed for good, were refused for lack of room, or were late.
+    /// How many calls got each kind of fault: `EIO`, `ENOSPC` and a delay.
     fired: [u64; 3],
 }
 

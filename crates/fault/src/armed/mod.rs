@@ -1,7 +1,7 @@
-//! What the hooks do in a fault build.
+//! What the hooks do in a build with fault injection.
 //!
-//! All state is of the process, not of a node: a fault build runs one node per process. What was
-//! asked for and did happen is counted, because a fault that never fired proves nothing.
+//! All state is process-wide, because such a build runs one node per process. Each fault that fires is
+//! counted, because a fault that never fired proves nothing.
 
 mod clock;
 mod control;
@@ -23,7 +23,8 @@ pub(crate) use points::reach;
 
 /// The environment variable that lists the bugs to arm at startup, separated by commas.
 pub(crate) const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
-/// Where all randomness of the volatile disk comes from; 0 if absent.
+/// The environment variable with the seed for all randomness of the volatile disk. The seed is 0 if it
+/// is not set.
 const SEED_VARIABLE: &str = "FIRSTCOME_FAULT_SEED";
 
 /// Whether each bug is armed, in the order of `Bug::ALL`.
@@ -60,7 +61,8 @@ pub fn shuffle<T>(items: &mut [T]) {
     }
 }
 
-/// Returns the switch of a bug, which the environment sets first. Panics on an unknown bug name there.
+/// Returns the flag that says whether `bug` is armed. The flags are initialized from the environment on
+/// first use, which panics if it names an unknown bug.
 fn switch(bug: Bug) -> &'static AtomicBool {
     let all = BUGS.get_or_init(|| {
         let named = named_bugs().unwrap_or_else(|wrong| panic!("{wrong}"));

@@ -6,7 +6,8 @@
 const GPS_DIRECTORY: usize = 0x8825;
 /// The tags of latitude and longitude, of the camera and of its subject.
 const COORDINATES: [usize; 4] = [2, 4, 20, 22];
-/// These limits are far above real files, and keep the work linear.
+/// The limit on entries in an Exif directory. Like the other size limits here, it is far above what real
+/// files need, and keeps the work linear.
 const ENTRIES_MAX: usize = 256;
 const VALUE_BYTES_MAX: usize = 512;
 const NAME_BYTES_MAX: usize = 64;

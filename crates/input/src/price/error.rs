@@ -31,13 +31,13 @@ pub enum PriceError {
         /// The code of one of its currencies.
         example: &'static str,
     },
-    /// Such as `€12 USD`.
+    /// The price names two different currencies, as in `€12 USD`.
     #[error("the price names two different currencies; keep one")]
     Conflict,
-    /// Such as `12.5KRW`.
+    /// The amount has more decimals than its currency, as in `12.5KRW`.
     #[error("{}", decimals_of(*.0))]
     Decimals(Currency),
-    /// Such as `1,299KWD`.
+    /// The separator may group thousands or start the decimals, as in `1,299KWD`.
     #[error(
         "the amount is ambiguous: it can be read in two ways, as {grouped} or as {decimal}; write \
          it without a thousands separator; {}",

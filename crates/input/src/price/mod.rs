@@ -106,7 +106,8 @@ impl Price {
         let (currency, places) = currency_of(self.sign.as_ref(), given)?;
         let numeral = &self.numeral;
         let amount = match numeral.doubt() {
-            // `1.250KWD` is how we write it ourselves.
+            // Read the point as a decimal point, because this program itself writes prices such as
+            // `1.250KWD`.
             Some('.') if places == 3 || self.style == Style::Plain => numeral.scaled(places),
             Some(mark) if places == 0 || self.groups_with(mark, currency.as_str()) => {
                 numeral.grouped().scaled(places)

@@ -52,7 +52,8 @@ const SYMBOLS: &[(&str, &str)] = &[
     ("₲", "PYG"),
 ];
 
-/// Symbols that mean nothing until a code or the shop's currency picks one of their currencies.
+/// Currency symbols with no default, such as `$`. A currency code or the shop's currency must decide
+/// which currency is meant.
 const SHARED_SYMBOLS: &[(&str, &str)] = &[
     (
         "$ dollar dollars 달러",

@@ -57,7 +57,8 @@ fn declared_separator(text: &str) -> Option<u8> {
 struct Rows<'a> {
     text: &'a str,
     separator: u8,
-    /// The offset of the next byte, which is ASCII or follows an ASCII byte. `number` is its row.
+    /// The offset of the next byte to parse. That byte is ASCII or follows an ASCII byte, so the offset
+    /// is a character boundary. `number` is the row that it is in.
     at: usize,
     number: usize,
 }

@@ -67,7 +67,8 @@ pub enum Cause {
     /// Two titles could mean the column, and their values differ.
     #[error("both \"{0}\" and \"{1}\" could be this column, and they differ in this line")]
     RivalColumns(String, String),
-    /// A mapped title that the file lacks, and those that it has.
+    /// The column mapping names a title that the file lacks. Holds that title, and the titles that the
+    /// file has.
     #[error("no column is called \"{0}\"; the file has {1}")]
     NoSuchTitle(String, String),
     /// The chosen sheet does not exist. Holds the names of those that do.
@@ -81,7 +82,7 @@ pub enum Cause {
         /// The names of the layout's columns.
         known: String,
     },
-    /// A line of values that would be skipped as a title.
+    /// A line of data is above the header, where it would be skipped as a heading.
     #[error(
         "has values, but is above line {0}, which names the columns; move it down or delete it"
     )]
@@ -98,7 +99,7 @@ pub enum Cause {
          it: \"the \"\"Moon\"\" lamp\""
     )]
     StrayQuote,
-    /// Two cells that look like the halves of this number.
+    /// An unquoted comma seems to have split a number into two cells. Holds that number.
     #[error(
         "{0} seems to be one number, which its comma splits into two cells; put it in quotes, or \
          each of the two cells if they are two"

@@ -17,7 +17,8 @@ pub struct Header {
     pub(super) places: BTreeMap<String, usize>,
     /// The columns of the layout that it has, with their positions, from left to right.
     pub(super) columns: Vec<(usize, &'static Column)>,
-    /// The positions of the columns that are not read, unless staff or the layout left them out.
+    /// The positions of the unrecognised columns. Those that staff or the layout deliberately ignore are
+    /// not included.
     pub(super) unread: Vec<usize>,
 }
 

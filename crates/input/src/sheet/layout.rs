@@ -5,12 +5,12 @@ use unicode_normalization::UnicodeNormalization as _;
 use super::number::is_currency;
 use crate::blank;
 
-/// What templates add to a title.
+/// Remarks that templates append to a column title, and that are ignored when titles are matched.
 const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
 /// Longer cells cannot be titles, and are skipped.
 const TITLE_BYTES_MAX: usize = 200;
 
-/// A marker among a column's aliases: those after it are in a lower tier. See
+/// A separator in a column's list of aliases: those after it have a lower priority. See
 /// [`Several::MustAgree`].
 pub const THEN: &str = "";
 
@@ -54,8 +54,8 @@ pub struct Column {
 pub enum Several {
     /// The best title is read.
     Best,
-    /// The best title is read, but the file is refused if the column of another title in the same
-    /// tier has different numbers.
+    /// The column with the best title is read. The file is refused if another column, whose title has
+    /// the same priority, has different numbers.
     MustAgree,
     /// All are read.
     All,

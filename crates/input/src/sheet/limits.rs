@@ -4,21 +4,23 @@
 pub const FILE_BYTES_MAX: usize = 10 << 20;
 /// The most non-empty lines below the header, whether valid or not.
 pub const LINES_MAX: usize = 50_000;
-/// All lines. Excel has this many rows, and sometimes saves the empty ones too.
+/// The most rows in a file, including empty ones. Excel has this many rows, and sometimes saves the
+/// empty ones too.
 pub const ROWS_MAX: usize = 1 << 20;
 /// The last column that may have content.
 pub const COLUMNS_MAX: usize = 1_000;
-/// Cells of a line, with the empty ones: Excel has this many columns.
+/// The most cells in a line, including empty ones. Excel has this many columns.
 pub const WIDTH_MAX: usize = 1 << 14;
-/// Cells of a file that have content, and shared strings of a workbook.
+/// The most non-empty cells in a file, and the most shared strings in a workbook.
 pub const CELLS_MAX: usize = 1_000_000;
 /// Size of a cell: the 32,767 characters that Excel allows fit in any script.
 pub const CELL_BYTES_MAX: usize = 128 << 10;
 /// Size of the cells of a line.
 pub const LINE_BYTES_MAX: usize = 512 << 10;
-/// Size of an unpacked workbook, and of the text of all cells, which may share one long string.
+/// The maximum size of an unpacked workbook. It also limits the total text of all cells, because many
+/// cells may share one long string.
 pub const UNPACKED_BYTES_MAX: usize = 32 << 20;
-/// Cells of a workbook's sheet, with those that only have a format.
+/// The most cells in a workbook's sheet, including those that have only a format.
 pub const STYLED_CELLS_MAX: usize = 2_000_000;
 /// Sheets of a workbook, and files in its archive.
 pub const PARTS_MAX: usize = 10_000;

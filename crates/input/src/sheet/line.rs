@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::header::Header;
 use super::row::{Cell, Kind};
 
-/// One line of a file. Its cells are trimmed and unwrapped, and their line ends are `\n`.
+/// One line of a file. Its cells are trimmed and have a spreadsheet's escaping removed, and their line
+/// ends are LF.
 #[derive(Debug)]
 pub struct Line {
     /// The row that a spreadsheet shows it in, counted from 1.
@@ -43,8 +44,8 @@ impl Line {
         columns.filter_map(|(place, _)| self.at(*place))
     }
 
-    /// Returns the position and the text of each cell that is not read, unless staff or the layout left its
-    /// column out. Its column may have no title.
+    /// Returns the position and text of each cell in an unrecognised or untitled column. Skips columns
+    /// that staff or the layout deliberately ignore.
     pub fn unread(&self) -> impl Iterator<Item = (usize, &str)> {
         let places = self.spans.iter().map(|span| span.place);
         let unread = places.filter(|at| {

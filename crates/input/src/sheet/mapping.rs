@@ -1,4 +1,5 @@
-//! Column mappings that staff choose for a file, and the outline that they choose from.
+//! The column mappings that staff choose for a file, and the summary of its sheets and titles that they
+//! choose from.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,8 @@ use crate::blank;
 /// How much of a title is shown and compared.
 const LABEL_CHARS_MAX: usize = 60;
 
-/// Choices that replace detection. Whatever they leave open is still detected.
+/// The sheet and column assignments that staff chose for a file. Anything that they leave open is
+/// detected automatically.
 #[derive(Clone, Default, Debug)]
 pub struct Mapping {
     /// The sheet of a workbook.

@@ -9,7 +9,8 @@ use firstcome_domain::kernel::currency::currencies;
 
 use super::row::Kind;
 
-/// A spreadsheet keeps 15 digits, and turns further ones into zeros.
+/// The bound below which a spreadsheet stores whole numbers exactly. It keeps 15 digits, and turns
+/// further ones into zeros.
 const EXACT_BELOW: f64 = 1e15;
 /// The day after 9999-12-31, as a spreadsheet counts.
 const DAYS_END: f64 = 2_958_466.0;

@@ -7,7 +7,7 @@ use super::limits::{CELL_BYTES_MAX, COLUMNS_MAX, LINE_BYTES_MAX};
 use crate::blank;
 
 pub(super) struct Row<'a> {
-    /// Counted from 1. A line break in a cell begins no row.
+    /// The row's number, counted from 1. A line break inside a cell does not start a new row.
     pub(super) number: usize,
     /// The cells that have content, from left to right.
     pub(super) cells: Vec<Cell<'a>>,
@@ -23,7 +23,7 @@ pub(super) struct Row<'a> {
 pub(super) struct Cell<'a> {
     /// Its column, counted from 0.
     pub(super) place: usize,
-    /// With the blanks around it.
+    /// The cell's text, untrimmed.
     pub(super) text: Cow<'a, str>,
     pub(super) kind: Kind,
     /// It is merged with the cell above.

@@ -35,10 +35,10 @@ enum Rank {
 struct Title {
     place: usize,
     text: String,
-    /// For comparing it with aliases.
+    /// The title, normalized for comparison with a column's aliases.
     key: String,
     label: String,
-    /// For comparing it with the mapping.
+    /// The title, normalized for comparison with the column mapping that staff chose.
     folded: String,
 }
 
@@ -71,7 +71,8 @@ pub(super) struct Fit {
     pub(super) index: usize,
     /// Titles that the layout does not have, each once.
     pub(super) unknown: Vec<String>,
-    /// A column, its position, and the position of another title whose values must agree with it.
+    /// Columns that two titles could supply. Each has the column's name, the chosen position, and the
+    /// other position, whose values must agree.
     pub(super) rivals: Vec<(&'static str, usize, usize)>,
     known: usize,
     /// How many cells look like titles. Counted only if the row has no known title.

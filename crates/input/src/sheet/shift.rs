@@ -7,15 +7,16 @@ use super::layout::Holds;
 use super::number::is_currency;
 use super::row::{Kind, Row};
 
-/// Longer cells are neither numbers nor ids.
+/// The longest cell, in bytes, that can count as a number or an id.
 const VALUE_BYTES_MAX: usize = 64;
-/// Shorter cells may be the number of a house or a flat.
+/// The shortest cell, in bytes, that can count as an id or a tracking number. Shorter ones may be the
+/// number of a house or a flat.
 const CODE_BYTES_MIN: usize = 5;
 
-/// Returns the number that a comma seems to have split over two cells, such as `1,000`.
+/// Returns the number that an unquoted comma seems to have split over two cells, such as `1,000`.
 ///
-/// `150,100` may be a price and a stock, so something else must be odd: a cell too many
-/// (`has_extra`), zeros in front, or a number where words belong.
+/// `150,100` may also be a price and a stock count, so a second clue is required: an extra cell
+/// (`has_extra`), leading zeros, or a number in a column of words.
 pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> Option<String> {
     let text = |place| row.at(place).map(|cell| &*cell.text);
     let bare = |place| row.at(place).filter(|cell| cell.kind == Kind::Bare).map(|cell| &*cell.text);

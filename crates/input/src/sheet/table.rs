@@ -33,7 +33,8 @@ pub struct Table {
     pub lines: Vec<Line>,
     /// What is wrong with the others.
     pub faults: Vec<Fault>,
-    /// Destroyed cells of [minor](super::Column::minor) columns. Their lines are kept without them.
+    /// Faults for the unusable cells of [minor](super::Column::minor) columns, such as spreadsheet
+    /// errors. Their lines are kept without those cells.
     pub lost: Vec<Fault>,
 }
 
@@ -119,7 +120,8 @@ fn misplaced(
     layout: &Layout,
     separator: Option<char>,
 ) -> Option<Fault> {
-    // Nothing shifts the cells of a workbook, so a note beside its table is just another column.
+    // A workbook has no separators that could shift its cells, so a note beside its table counts as just
+    // another column.
     let width = if separator.is_some() { header.width } else { usize::MAX };
     let mut places = row.cells.iter().map(|cell| cell.place);
     let extra =

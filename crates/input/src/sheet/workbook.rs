@@ -94,7 +94,8 @@ fn damaged() -> Fault {
 /// The rows of a sheet that are not empty. It ends after an error.
 struct Rows<'a, 'f> {
     cells: XlsxCellReader<'a, Cursor<&'f [u8]>>,
-    /// The row that the last cell was in; `None` at the end.
+    /// The row that is being read, which has the most recently read cell. `None` at the end of the
+    /// sheet.
     open: Option<Row<'a>>,
     count: usize,
 }

@@ -28,7 +28,8 @@ const DEBIT: Column = Column::number("debit", &[
     "Ausgang", "débit", "출금액", "출금금액", "출금", "찾으신금액", "지급",
 ]).with_currency()
 .means("Money that went out.");
-/// Notes that the account's owner can edit are left out: a changed text would make a known line look new.
+/// The column with a transfer's text. Notes that the account's owner can edit are not read, because an
+/// edit would make an already imported line look new.
 #[rustfmt::skip]
 const TEXT: Column = Column::new("text", &[
     "reference", "payment reference", "description", "transaction description", "details", "memo", "narrative",
@@ -46,12 +47,14 @@ const PAYER: Column = Column::new("payer", &[
     "기재내용", "거래기록사항", "내용",
 ]).if_several(Several::All).minor()
 .means("The payer's name.");
-/// ING has this title twice: for the balance, and then for the amount.
+/// The currency column. All columns with such a title are read, because the bank ING has it twice: for
+/// the balance, and then for the amount.
 const CURRENCY: Column =
     Column::new("currency", &["payment currency", "Waehrung", "Währung", "Munt", "devise", "통화"])
         .if_several(Several::All)
         .means("The currency of amounts that name none.");
-/// These two have too many titles to list. They are recognised by their values, or mapped by staff.
+/// The column for the direction of a transfer. Like the status column, it has too many titles to list,
+/// so it is recognised by its values or mapped by staff.
 const DIRECTION: Column = Column::new("direction", &[])
     .means("Whether the money came in or went out. It is recognised by its values.");
 const STATUS: Column =

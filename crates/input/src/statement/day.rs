@@ -9,9 +9,11 @@ use crate::date::{self, DateError};
 use crate::sheet::{Cause, Fault};
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Banks date the transfers of a weekend or a holiday on the next working day.
+/// How many days in the future a statement's date may be. Banks date the transfers of a weekend or a
+/// holiday on the next working day.
 const AHEAD_DAYS_MAX: i64 = 7;
-/// No transfer can be recorded after more than a year.
+/// The maximum age of a statement's date in days, because no transfer can be recorded after more than a
+/// year.
 const AGE_DAYS_MAX: i64 = 366;
 
 /// The order of the parts of a date such as `01/02/27`.

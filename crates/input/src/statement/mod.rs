@@ -25,7 +25,7 @@ pub struct Context {
     pub currency: Option<Currency>,
     /// How to read a date such as `01/02/27`. Without it, the file's dates must show that.
     pub date_order: Option<DateOrder>,
-    /// Rules out the readings of a date that lie in the future.
+    /// Today's date, used to rule out readings of an ambiguous date that lie in the future.
     pub today: Date,
 }
 
@@ -34,9 +34,9 @@ pub struct Context {
 pub struct Statement {
     /// In the order of the file.
     pub credits: Vec<Credit>,
-    /// The other lines, by their numbers.
+    /// The lines that are not credits, each with its number and the reason why it was skipped.
     pub skipped: Vec<(usize, Skip)>,
-    /// The outgoing ones among those. One may take back an earlier credit.
+    /// The skipped lines that are outgoing payments. Such a payment may reverse an earlier credit.
     pub debits: Vec<Debit>,
 }
 

@@ -73,8 +73,8 @@ fn require_columns(header: &Header) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Returns whether a line's date begins like one. Below the transactions, that column may hold a word such
-/// as "Balance".
+/// Returns whether a line's date cell starts like a date. Below the transactions, that column may hold a
+/// word such as "Balance".
 fn has_date(line: &Line) -> bool {
     let cell = line.cell("date");
     cell.starts_with(|c: char| c.is_ascii_digit())

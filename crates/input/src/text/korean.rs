@@ -61,13 +61,15 @@ fn is_plausible(text: &str) -> bool {
         if !c.is_ascii() {
             let is_before_latin = chars.peek().is_some_and(char::is_ascii_alphabetic);
             score += match syllable_index(c) {
-                // Two accented letters inside a Latin word.
+                // A syllable between Latin letters is probably two accented letters of a Western word,
+                // misread as CP949.
                 Some(_) if is_before_latin && before.is_ascii_alphabetic() => -1,
                 Some(index) if is_frequent[index] => 1,
                 Some(_) => -2,
                 None if EVERYDAY_HANJA.contains(c) => 0,
                 None if is_foreign(c) => -3,
-                // A symbol.
+                // Any other character is a symbol, which counts against Korean only if a Latin letter
+                // follows.
                 None => -i64::from(is_before_latin),
             };
         }

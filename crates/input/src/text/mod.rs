@@ -224,7 +224,7 @@ fn is_mostly_utf8(bytes: &[u8]) -> bool {
 fn without_marks(text: Cow<'_, str>) -> Cow<'_, str> {
     match text {
         Cow::Borrowed(text) => text.trim_start_matches(BOM).trim_end_matches(END_OF_FILE).into(),
-        // In place, so that no copy of a secret stays behind.
+        // Trim in place, so that no copy of a secret stays in memory.
         Cow::Owned(mut text) => {
             text.truncate(text.trim_end_matches(END_OF_FILE).len());
             text.drain(..text.len() - text.trim_start_matches(BOM).len());

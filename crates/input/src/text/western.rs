@@ -15,7 +15,7 @@ const GOOD_PER_ODD: usize = 20;
 /// and Catalan, and Dutch. All accents of a word must come from one of these alphabets.
 const ALPHABETS: [&str; 6] =
     ["äöüßåæøé", "àâçéèêëîïôœùûü", "áéíóúñü", "áàâãçéêíóôõú", "àèéìíòóùúïç", "éèëïöü"];
-/// Letters that are words, or the sign for a diameter.
+/// The accented letters that may stand alone: one-letter words, and `ø` as the sign for a diameter.
 const LONE_LETTERS: &str = "àáåèéøö";
 /// These may appear next to any letter or symbol.
 const PUNCTUATION: &str = "\u{a0}‘’“”„«»–—…";

@@ -21,7 +21,7 @@ use crate::nodes::{Nodes, Response};
 use crate::requests;
 use crate::user::User;
 
-/// Enough for large batches.
+/// How many accounts are created at the same time: enough for the nodes to form large batches.
 const CONNECTIONS: usize = 128;
 /// Timeout of one account, with retries.
 const ACCOUNT_LIMIT: Duration = Duration::from_secs(30);
@@ -44,7 +44,7 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
     }
     let connection = async |number: usize| {
         while begun.replace(begun.get() + 1) < count {
-            // One admin alone would exceed the rate limit of an account.
+            // Use a new admin each time, because a single one would exceed the per-account rate limit.
             let admin = target.keys.mint(fresh_user(), Role::Admin, TOKEN_SECONDS);
             let staff = User { nodes: &nodes, number, token: Some(&admin) };
             let deadline = Instant::now() + ACCOUNT_LIMIT;

@@ -16,7 +16,8 @@ use crate::nodes::Nodes;
 use crate::requests;
 use crate::user::{User, new_key};
 
-/// Half of what a node accepts from staff at the same time.
+/// How many products are created at the same time: half the number of concurrent staff requests that a
+/// node accepts.
 const CONNECTIONS: usize = 16;
 /// Timeout of one product, with retries.
 const PRODUCT_LIMIT: Duration = Duration::from_secs(30);

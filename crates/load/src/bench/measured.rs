@@ -8,12 +8,13 @@ use serde_json::{Value, json};
 
 use crate::latency::{histogram, milliseconds};
 
-/// A drop starts from idle, so these seconds are also reported one by one, warm-up included.
+/// How many seconds at the start, warm-up included, are also reported one by one. They matter because a
+/// real sale starts from idle.
 const FIRST_SECONDS: usize = 3;
 
 /// The responses.
 pub(super) struct Measured {
-    /// Definite responses in the measured time, by status and code.
+    /// The final responses during the measured period, by status and code.
     pub(super) counted: BTreeMap<String, u64>,
     /// All definite responses, including those before and after the measured time.
     pub(super) answers: BTreeMap<String, u64>,

@@ -83,7 +83,7 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         None => Tokens::mint(&target.keys, plan),
     });
     catalogue::create(&target, plan.products).await?;
-    // The audit counts by whole sale, and orders name the sale of a variant.
+    // Keep two lists: the audit counts by parent sale, but orders must name the sale of a variant.
     let mut sales = Vec::new();
     let mut offers = Vec::new();
     for _ in 0..plan.sales {

@@ -19,8 +19,8 @@ use crate::local_cluster::LocalCluster;
 /// Timeout of an administrative request.
 pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
 
-/// Accounts are limited as those of other machines are. Addresses are not, because all clients here
-/// have the same one, and attackers have many.
+/// Node settings that keep the buyers' per-account rate limits, even on loopback. Per-address limits are
+/// lifted, because all clients here share one IP address, whereas attackers have many.
 const ACCOUNTS_LIMITED: [&str; 6] = [
     "--set=limits.loopback=true",
     "--set=admission.connections_ip=10000",
@@ -87,7 +87,7 @@ impl Target {
         self.own.as_ref().context("the nodes are not on this machine")
     }
 
-    /// What clients need, if the nodes speak TLS with them.
+    /// Returns the TLS settings for clients, if the nodes use TLS.
     pub(super) fn tls(&self) -> Option<&ClientTls> {
         self.own.as_ref()?.tls.as_ref()
     }

@@ -13,11 +13,11 @@ use super::plan::Plan;
 
 /// Purchases per second that the pool is sized for; beyond that, tokens are signed on demand.
 const TOKENS_PER_SECOND: u64 = 30_000;
-/// About 250 bytes each, so 125 MB at most.
+/// The most tokens that are signed in advance. At about 250 bytes each, they take 125 MB.
 const TOKENS_MAX: u64 = 500_000;
 /// The token limit for a draw, whose number of entrants is known in advance: 250 MB at most.
 const ENTRANT_TOKENS_MAX: u64 = 1_000_000;
-/// Longer than any run.
+/// The lifetime of a buyer's token, which is longer than any run.
 pub(super) const TOKEN_SECONDS: u64 = 6 * 3600;
 
 /// Tokens of distinct customers, concatenated in a few strings.

@@ -47,7 +47,7 @@ async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
     let user = sale.user(at);
     let order = purchase::place_order(&sale.id);
     for attempt in 0_u32.. {
-        // A refusal is remembered under its key, so each attempt has its own.
+        // Use a new idempotency key for each attempt, because a refusal is stored under its key.
         let key = new_key();
         let click = user.post_until(&order, &key, deadline);
         let asked = if attempt == 0 && at % TWICE_EVERY == TWICE_EVERY / 2 {
@@ -134,9 +134,9 @@ fn record(
     Some(order)
 }
 
-/// Counts a double click, and records a violation if its two responses, which share an idempotency
-/// key, differ. Returns `one`. With a waitlist, a refusal that came from a mere read may differ,
-/// and the other response is returned instead.
+/// Counts a double click, and records a violation if its two responses, which share an idempotency key,
+/// differ. Returns `one`. With a waitlist, an early refusal, which is not stored under the key, may
+/// differ, and the other response is returned instead.
 fn compare(
     sale: &Sale,
     one: Result<Response, String>,
@@ -145,8 +145,8 @@ fn compare(
     let mut tally = sale.tally.borrow_mut();
     tally.clicked_twice += 1;
     let (Ok(first), Ok(second)) = (&one, &other) else { return one };
-    // An early refusal is only a read and stores no receipt, so the duplicate request may still get
-    // a unit that came back.
+    // An early refusal is not stored under the idempotency key, so the duplicate request may still get a
+    // unit that was released meanwhile.
     let is_early = |response: &Response| response.parse().is_some_and(|it: ProblemBody| it.early);
     if sale.has_waitlist && (is_early(first) || is_early(second)) {
         return if is_early(first) { other } else { one };
@@ -166,7 +166,7 @@ async fn order_again(sale: &Sale, at: usize, deadline: Instant) {
     let asked = sale.user(at).on_next_node().post_until(&order, &new_key(), deadline).await;
     let mut tally = sale.tally.borrow_mut();
     let told = asked.map_or_else(|_| "no response".to_owned(), |response| response.label);
-    // An early refusal checks the stock before the buyer's limit.
+    // `sold_out` is valid too, because a node's early check looks at the stock before the buyer's limit.
     let right = ["409 already_holding", "409 limit_reached", "409 sold_out"];
     if !right.contains(&told.as_str()) {
         tally.violations.push(format!("a second order over the limit got {told}"));

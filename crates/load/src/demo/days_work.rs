@@ -11,7 +11,7 @@ use super::brand::Drops;
 use super::plan::ADMIN_LIMIT;
 use crate::local_cluster::LocalCluster;
 
-/// With the German placeholder for a surname, these are the invented buyers.
+/// The first names of the demo's invented buyers. They all get the German placeholder surname.
 const FIRST_NAMES: [&str; 14] = [
     "Erika", "Max", "Lena", "Jonas", "Aylin", "Paul", "Mia", "Finn", "Nora", "Emil", "Zoe", "Luca",
     "Ida", "Ben",

@@ -22,7 +22,8 @@ use crate::local_cluster::LocalCluster;
 const PAY_WITHIN_SECONDS: u64 = 900;
 /// How long the buyers who got a unit without waiting have to pay for it.
 const PAYING_LIMIT: Duration = Duration::from_mins(1);
-/// Each round leaves a part of the orders unpaid, so that few rounds are enough.
+/// The most rounds of expiring unpaid orders before the demo fails. Only a fraction of the orders stays
+/// unpaid in each round, so few are needed.
 const ROUNDS_MAX: u64 = 80;
 
 /// Lets buyers act on the orders that they get from the waitlist, and advances the test clock to

@@ -16,7 +16,7 @@ pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
 pub(super) enum Intent {
     /// Pays for it.
     Pay,
-    /// Tries until the order is lost, with a card that is declined.
+    /// Keeps trying a card that is declined, until the order fails.
     BeDeclined,
     /// Leaves, and the order expires.
     Abandon,
@@ -49,7 +49,8 @@ impl Plan {
         self.failures + self.abandon > 0
     }
 
-    /// What a buyer does with an order. Each hundred buyers have their share of every kind, mixed.
+    /// Returns what the buyer with this index does with an order. In every hundred buyers, each
+    /// behaviour has its planned share, in mixed order.
     pub(super) fn intent(&self, buyer: usize) -> Intent {
         // 37 and 100 are coprime, so each value from 0 to 99 occurs once per hundred buyers.
         let place = buyer * 37 % 100;

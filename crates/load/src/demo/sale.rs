@@ -18,7 +18,7 @@ use crate::local_cluster::LocalCluster;
 use crate::nodes::Nodes;
 use crate::user::User;
 
-/// Longer than a demo lasts, in log time.
+/// The lifetime of a buyer's token, which is longer than a demo lasts in log time.
 const TOKEN_SECONDS: u64 = 24 * 3600;
 
 /// A buyer with an access token.
@@ -187,13 +187,13 @@ impl Sale {
         self.closed.send_replace(true);
     }
 
-    /// Waits until the sale is over, for `span` at most; whether it is.
+    /// Waits up to `span` for the sale to end, and returns whether it has.
     pub(super) async fn closed_within(&self, span: Duration) -> bool {
         let mut closed = self.closed.subscribe();
         tokio::time::timeout(span, closed.wait_for(|closed| *closed)).await.is_ok()
     }
 
-    /// Counts one more purchase; how many there are now.
+    /// Counts one more purchase, and returns the new total.
     pub(super) fn count_purchase(&self) -> u64 {
         self.purchases.send_modify(|count| *count += 1);
         self.purchases()

@@ -39,13 +39,13 @@ const STOP_LIMIT: Duration = Duration::from_secs(15);
 const EXIT_LIMIT: Duration = Duration::from_secs(2);
 /// Pause between two checks whether a node is ready.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
-/// Below the kernel's range for outgoing connections, so that none of them can take a node's port
-/// while the node is down.
+/// The ports that nodes listen on. They are below the kernel's ephemeral range, so that no outgoing
+/// connection can take a node's port while the node is down.
 const PORTS: std::ops::Range<u16> = 15_000..32_000;
 /// How many times a failed start is retried with other ports.
 const START_RETRIES: u8 = 2;
 
-/// As in the example `cluster.toml`.
+/// The first node's API port, as in the example `cluster.toml`.
 const FIRST_API_PORT: u16 = 8081;
 const FIRST_PEER_PORT: u16 = 9091;
 
@@ -113,7 +113,7 @@ pub struct LocalCluster {
     nodes: Vec<NodeProcess>,
     /// Signs tokens that the nodes accept.
     pub keys: Arc<Keys>,
-    /// What its clients need, if it speaks TLS with them.
+    /// The TLS settings for clients, if the cluster uses TLS.
     pub tls: Option<ClientTls>,
     /// The program that the nodes run.
     program: PathBuf,
@@ -146,7 +146,7 @@ impl LocalCluster {
         extra: &[&str],
         has_tls: bool,
     ) -> anyhow::Result<Self> {
-        // A throwaway cluster never calls a public relay.
+        // A temporary cluster must never contact a public server for the randomness of draws.
         let extra = [&["--set=beacon.relays="], extra].concat();
         let mut retries = 0..START_RETRIES;
         loop {
@@ -387,8 +387,8 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Asks the nodes to stop, and waits for them. Their files stay, and several starts without a clean
-    /// stop would raise the alarm `restart_loop`.
+    /// Asks the nodes to stop, and waits for them. A clean stop matters when their files are kept,
+    /// because several starts without one would raise the alarm `restart_loop`.
     fn stop_cleanly(&mut self) {
         for child in self.nodes.iter().filter_map(|node| node.child.as_ref()) {
             // An error means that it has already exited.
@@ -434,7 +434,7 @@ impl LocalCluster {
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
         let log: File = OpenOptions::new().create(true).append(true).open(&node.log)?;
         let mut command = Command::new(&self.program);
-        // Settings for this command are not meant for its nodes.
+        // Remove the `FIRSTCOME_*` variables, which are meant for this command and not for its nodes.
         let names = std::env::vars_os().map(|(name, _)| name);
         for name in names.filter(|name| name.as_encoded_bytes().starts_with(b"FIRSTCOME_")) {
             command.env_remove(name);
@@ -469,7 +469,8 @@ impl Drop for LocalCluster {
         if self.directory.is_none() {
             self.stop_cleanly();
         }
-        // A node that exits by itself writes its counters for `deploy/pgo.sh`.
+        // Close each node's stdin so that it exits by itself, and writes its profiling counters for
+        // `deploy/pgo.sh`.
         for child in self.nodes.iter_mut().filter_map(|node| node.child.as_mut()) {
             child.stdin = None;
         }

@@ -1,7 +1,8 @@
-//! Names the bottleneck, and says what to change.
+//! Names the bottleneck of a rehearsal, and says what to change.
 //!
-//! The bottleneck is the stage at which buyers waited longest on average. Where a stand-in is behind
-//! it, the cause is the lowest limit that the traffic at the stand-in really reached.
+//! The bottleneck is the stage at which buyers waited longest on average. If that stage uses a simulated
+//! payment provider or mail server, the cause is the lowest limit that the traffic to it actually
+//! reached.
 
 use serde::Serialize;
 
@@ -12,9 +13,9 @@ use super::timeline::{Stage, Summary};
 
 /// Other stages are mentioned if buyers waited there this many seconds on average.
 const NOTABLE_SECONDS: f64 = 2.0;
-/// A limit counts as reached at this share of it.
+/// A limit counts as reached when traffic is at this fraction of it.
 const REACHED: f64 = 0.8;
-/// With more calls refused than this share, the nodes are too fast for a rate limit.
+/// If a service rate-limited more than this fraction of the calls, the nodes are calling it too fast.
 const RATE_LIMITED_SHARE: f64 = 0.02;
 
 /// Why buyers waited at a stage.
@@ -260,7 +261,8 @@ impl Service<'_> {
             let explanation = format!(
                 "{key} = {ours} allows {limit:.1} buyers a second, at {delay} s for a {call}."
             );
-            // With quick calls, all slots can be in use for a moment and still not be the limit.
+            // Blame the concurrency limit only if the peak rate came near what it allows. With quick
+            // calls, all slots can be in use for a moment without limiting throughput.
             if real(self.traffic.total().per_second_max) >= limit / 2.0 {
                 reached.push((limit, finding(key, explanation, ours.saturating_mul(2))));
             }

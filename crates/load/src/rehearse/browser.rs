@@ -16,7 +16,8 @@ use crate::connection::Response;
 use crate::html::{self, Form, attribute};
 use crate::nodes::{CONNECTIONS_MAX, Nodes};
 
-/// What a browser sends with each request. Cookies of this host need no TLS.
+/// The headers that a browser sends with each request. The host is `localhost`, whose cookies need no
+/// TLS.
 const HEADERS: &str = "Host: localhost\r\nAccept-Language: en\r\nAccept-Encoding: zstd\r\n\
                        Sec-Fetch-Site: same-origin\r\n";
 /// The pause before a retry, unless the page names one.
@@ -197,15 +198,15 @@ impl Browser {
                 *self.log.refusals.entry(reason).or_default() += 1;
             }
             let page = page.unwrap_or_default();
-            // Retry with the form from the response, in which a password comes back sealed.
+            // Retry with the form from the response, which carries any password in encrypted form.
             form = Form::find(&page.text, "data-pending").or(form);
             let named = page.seconds("data-again").or_else(|| page.seconds("data-pending"));
             rest(named.unwrap_or(RETRY_SECONDS)).await;
         }
     }
 
-    /// Posts `form` to its action, or without a form gets `path`. Stores cookies, but neither
-    /// retries nor follows redirects.
+    /// Sends one request: a POST of `form` to its action URL, or a GET of `path` if there is no form.
+    /// Stores cookies, but neither retries nor follows redirects.
     pub(super) async fn attempt(
         &mut self,
         path: &str,
@@ -217,8 +218,8 @@ impl Browser {
         nodes.attempt(self.number, request.as_bytes(), |response| self.read(path, response)).await
     }
 
-    /// Returns the raw HTTP request, with cookies, that posts `form`, or without a form gets
-    /// `path`.
+    /// Builds a raw HTTP request with this browser's cookies: a POST of `form`, or a GET of `path` if
+    /// there is no form.
     pub(super) fn request(&self, path: &str, form: Option<&Form>) -> String {
         let cookies: Vec<_> =
             self.cookies.iter().map(|(name, it)| format!("{name}={it}")).collect();
@@ -255,7 +256,7 @@ impl Browser {
     }
 }
 
-/// Why a request has to be repeated, if it has to.
+/// Returns the reason to retry a request (no response, a 5xx or a 429), or `None` if it needs no retry.
 fn refusal(response: &Result<Page, &'static str>) -> Option<String> {
     match response {
         Ok(page) => (page.status >= 500 || page.status == 429).then(|| page.label()),
@@ -263,7 +264,7 @@ fn refusal(response: &Result<Page, &'static str>) -> Option<String> {
     }
 }
 
-/// Waits for about this long, with the jitter of the shop's script.
+/// Sleeps for `seconds` plus or minus 25%, the same jitter that the storefront's JavaScript uses.
 pub(super) async fn rest(seconds: u32) {
     sleep(Duration::from_millis(u64::from(seconds) * rand::random_range(750..1250))).await;
 }

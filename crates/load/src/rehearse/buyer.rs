@@ -1,5 +1,5 @@
-//! The buyers. All create their accounts at once; when the last one is done, the sale opens.
-//! Before a draw, all enter first.
+//! The simulated buyers of a rehearsal. They all create their accounts at once, and the sale opens when
+//! the last one is done. If the sale has a draw, they all enter it before the opening.
 //!
 //! A buyer does not pause to read or type, and stops at the first stage that fails.
 
@@ -17,10 +17,10 @@ use super::timeline::Stage;
 pub(super) const PASSWORD: &str = "a lamp for the rehearsal";
 pub(super) const PHONE: &str = "01000000000";
 
-/// How a buyer reaches the shop: by the API, or through the pages. Each step repeats its requests
-/// until the response is definite, and fails with what the buyer was told.
+/// How a simulated buyer reaches the shop: through the API or through the storefront's pages. Each step
+/// retries its requests after temporary failures, and fails with the error that the buyer received.
 pub(super) trait Way {
-    /// Has a code mailed.
+    /// Asks the shop to mail a one-time code to `email`.
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String>;
     async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String>;
     async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String>;
@@ -33,7 +33,8 @@ pub(super) trait Way {
     async fn enter(&mut self) -> Result<String, String>;
     /// Returns the id of the order that an entry became, or `None` if it still waits.
     async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String>;
-    /// What a loser does while others pay. Returns the id of an order that they get after all.
+    /// Simulates what a buyer who got no unit does while the winners pay. Returns the order id if the
+    /// buyer gets a unit after all.
     async fn linger(&mut self) -> Option<String> {
         None
     }

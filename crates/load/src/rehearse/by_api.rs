@@ -37,7 +37,8 @@ impl Way for ByApi {
             SignIn::Code => op::request_sign_in_code::OPERATION.path,
         };
         let response = self.post(Stage::Code, path, &body).await;
-        // 429 means that an attempt whose response was lost has sent the code.
+        // A 429 counts as success: an earlier attempt already had the code mailed, and only its response
+        // was lost.
         if response.status == 429 { Ok(()) } else { response.ok().map(|IgnoredAny| ()) }
     }
 

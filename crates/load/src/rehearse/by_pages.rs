@@ -1,4 +1,4 @@
-//! A buyer who uses the storefront, and a watcher who only keeps its page open.
+//! Simulated storefront visitors: buyers, and watchers, who only keep the sale's page open.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,9 +14,11 @@ use super::timeline::Stage;
 use super::waiting::Tab;
 use crate::html::{self, Form, attribute};
 
-/// An assumption: how long a loser waits before going back and clicking again, in seconds.
+/// How many seconds a buyer who got no unit waits before going back and trying to order again. The value
+/// is an assumption.
 const AGAIN_SECONDS: u32 = 2;
-/// After a draw, waiting rooms spread their reloads over this many milliseconds for each entry.
+/// After a draw, the waiting pages reload at different times, spread over a period of this many
+/// milliseconds per entrant.
 const SPREAD_MS: u64 = 2;
 const SPREAD_MS_MAX: u64 = 60_000;
 const BUY: &str = "action=\"/orders\"";
@@ -187,7 +189,7 @@ impl Way for ByPages {
         };
         self.open(Stage::Payment, &format!("{}?{query}", checkout.path)).await;
         self.submit(Stage::Payment, self.page.form("/confirmations")?).await;
-        // While the provider is being asked, the page loads itself again.
+        // The page reloads itself for as long as the shop is waiting for the payment provider.
         while let Some(seconds) = self.page.seconds("data-again") {
             rest(seconds).await;
             self.open(Stage::Payment, &self.page.path.clone()).await;

@@ -20,7 +20,7 @@ const HEIGHT: f64 = 52.0;
 const ROW: f64 = 64.0;
 /// Room above the first plot, and below the last.
 const MARGIN: f64 = 22.0;
-/// Points of a curve, however many buyers there are.
+/// The number of points in each curve, regardless of the number of buyers.
 const POINTS: u32 = 385;
 
 pub(super) fn page(report: &Report) -> String {
@@ -149,7 +149,8 @@ fn area(times: &[f64], buyers: usize, end: f64) -> String {
     format!("{LEFT},{HEIGHT} {} {},{HEIGHT}", curve.join(" "), LEFT + WIDTH)
 }
 
-/// 1, 2 or 5 times a power of ten, for at most ten steps up to `end`.
+/// Returns the spacing of the axis ticks: 1, 2 or 5 times a power of ten, so that at most ten steps
+/// reach `end`.
 fn tick_step(end: f64) -> f64 {
     let power = 10_f64.powf((end / 10.0).log10().floor());
     let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);

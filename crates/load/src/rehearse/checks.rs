@@ -23,9 +23,10 @@ pub(super) struct Evidence {
     pub(super) orders: BTreeMap<String, Order>,
     pub(super) stocks: Vec<Stock>,
     pub(super) books: ProviderRecords,
-    /// By buyer; `None` without accounts.
+    /// The mail that each buyer received, indexed by buyer. `None` if the rehearsal runs without
+    /// accounts.
     pub(super) inboxes: Option<Vec<Inbox>>,
-    /// `None` if the buyers used the API.
+    /// Statistics of the storefront's page loads. `None` if the buyers used the API.
     pub(super) pages: Option<PageFigures>,
 }
 
@@ -92,7 +93,8 @@ impl Evidence {
     fn stock(&self) -> Vec<String> {
         let units = self.units;
         let paid: u64 = self.orders.values().filter(|it| it.is_paid()).map(|it| it.units).sum();
-        // While orders are unpaid, more of them may be paid between two reads.
+        // An unpaid order may get paid between two reads, so the figures can still change while any
+        // order is pending.
         let is_moving = self.orders.values().any(Order::is_pending);
         let mut violations = Vec::new();
         for stock @ Stock { node, sold, held, available, .. } in &self.stocks {

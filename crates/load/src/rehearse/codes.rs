@@ -1,4 +1,5 @@
-//! How long the last code waits: in this rehearsal, and in the crowd that the owner expects.
+//! Estimates the longest wait for an e-mail code, both in this rehearsal and for the number of buyers
+//! expected in the real sale.
 
 use serde::Serialize;
 
@@ -9,7 +10,7 @@ use super::timeline::{Stage, Summary, rounded};
 const SETTING: &str = "mail.connections";
 /// People ask again, or give up, after about this many seconds.
 const PATIENCE_SECONDS: f64 = 60.0;
-/// A code that has waited this long is no longer sent.
+/// The shop no longer sends an e-mail code that has been queued for this long.
 const LIFE_SECONDS: f64 = 2.0 * 3600.0;
 
 /// How long the last e-mail code takes to arrive if all buyers request theirs at once.
@@ -18,15 +19,17 @@ pub(super) struct CodeWait {
     /// The longest wait that was measured in the rehearsal.
     last_wait_seconds: f64,
     crowd: usize,
-    /// Worked out from the relay's speed and the nodes' settings.
+    /// The longest wait for the expected number of real buyers, estimated from the mail server's speed
+    /// and the nodes' settings.
     crowd_wait_seconds: f64,
     per_second: f64,
     pub(super) advice: Option<String>,
 }
 
 impl CodeWait {
-    /// Works out how long the last mailed code took, and would take for the expected crowd, with
-    /// advice if that is over a minute. `None` if nobody got a code.
+    /// Computes the longest wait for an e-mail code, as measured and as estimated for the expected
+    /// number of real buyers. Adds advice if the estimate is over a minute. Returns `None` if nobody got
+    /// a code.
     pub(super) fn of(plan: &Plan, settings: &NodeSettings, stages: &[Summary]) -> Option<Self> {
         let stage = stages.iter().find(|it| it.stage == Stage::Code && it.done > 0)?;
         let connections = settings.number(SETTING)?;

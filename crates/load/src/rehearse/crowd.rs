@@ -18,7 +18,8 @@ pub(super) struct Crowd {
     pub(super) provider: Rc<Provider>,
     pub(super) mail: Rc<MailServer>,
     pub(super) timeline: Timeline,
-    /// Used with `--together`.
+    /// With `--together`, makes the winners wait for each other, so that they all confirm their payments
+    /// at the same moment.
     pub(super) confirming: Barrier,
     /// The buyers who were told that they have a unit.
     pub(super) winners: RefCell<Vec<Winner>>,

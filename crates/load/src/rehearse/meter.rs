@@ -1,6 +1,6 @@
-//! The rate limits of a stand-in, and its count of calls.
+//! The rate limits and call counters of a simulated payment provider or mail server.
 //!
-//! A limit is a token bucket that holds the calls of one second.
+//! Each limit is a token bucket whose capacity is one second's worth of calls.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::plan::Speed;
 
-/// The calls that a stand-in got.
+/// Statistics of the calls that a simulated service received.
 #[derive(Clone, Default)]
 pub(super) struct Traffic {
     pub(super) endpoints: BTreeMap<&'static str, Counts>,
@@ -31,7 +31,8 @@ pub(super) struct Counts {
 }
 
 impl Traffic {
-    /// All endpoints together; the rate is that of the busiest one.
+    /// Sums the counts of all endpoints. `per_second_max` is not summed, but taken from the busiest
+    /// endpoint.
     pub(super) fn total(&self) -> Counts {
         self.endpoints.values().fold(Counts::default(), |sum, one| Counts {
             calls: sum.calls + one.calls,

@@ -119,7 +119,8 @@ pub async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow::Result
     Ok(if report.is_ok() { Exit::Done } else { Exit::Refused })
 }
 
-/// Fails now, and not after the run, if a file cannot be written. Leaves it as it is.
+/// Checks that `file` can be written, without changing it, so that a bad path fails before the rehearsal
+/// and not after it.
 fn try_writing(file: &Path) -> io::Result<()> {
     match OpenOptions::new().write(true).create_new(true).open(file) {
         Ok(_) => fs::remove_file(file),
@@ -127,8 +128,9 @@ fn try_writing(file: &Path) -> io::Result<()> {
     }
 }
 
-/// Raises the limit of open files for this process and its nodes: each waiting buyer has a
-/// connection, and so has each call to the provider. Event streams get all the rest.
+/// Raises the open-file limit for this process and its nodes, because each waiting buyer and each call
+/// to the provider needs a connection. If buyers use the pages, raises it to the system's maximum, to
+/// leave room for event streams.
 fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
     let needed = files_needed(plan) as u64;
     let limit = getrlimit(Resource::Nofile);
@@ -198,7 +200,8 @@ async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Re
     report
 }
 
-/// A free port on loopback, with a backlog for a node that opens all its connections at once.
+/// Listens on a free loopback port, with a backlog large enough for a node that opens all its
+/// connections at once.
 fn listen() -> io::Result<TcpListener> {
     let socket = TcpSocket::new_v4()?;
     socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;

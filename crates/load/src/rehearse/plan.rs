@@ -13,11 +13,13 @@ const REACTION_MS: Range<u64> = 200..1000;
 #[derive(Clone)]
 pub struct Plan {
     pub buyers: usize,
-    /// The buyers of the real drop, for whom the wait of the last code is worked out.
+    /// The number of buyers expected in the real sale, which is used to estimate the longest wait for an
+    /// e-mail code.
     pub crowd: usize,
     pub units: usize,
     pub opening: Opening,
-    /// The share of buyers that are scripts, in basis points. `None`: nobody needs time to react.
+    /// The share of buyers that are scripts (bots), in basis points. If `None`, all buyers click without
+    /// a reaction delay.
     pub scripts: Option<u16>,
     pub hold: Duration,
     pub nodes: usize,
@@ -32,7 +34,7 @@ pub struct Plan {
     pub watchers: usize,
     /// Whether all winners confirm their payments at the same moment.
     pub together: bool,
-    /// How long a buyer waits at one stage.
+    /// How long a buyer waits at one stage before giving up.
     pub patience: Duration,
     pub preset: Preset,
     pub provider: Speed,
@@ -67,7 +69,7 @@ impl Opening {
     }
 }
 
-/// How fast a stand-in is.
+/// The latency and rate limits of a simulated payment provider or mail server.
 #[derive(Clone, Copy)]
 pub struct Speed {
     /// Time for one call.
@@ -136,7 +138,7 @@ impl Preset {
 }
 
 impl Plan {
-    /// How many of the first `buyers` are scripts.
+    /// Returns how many of the first `buyers` buyers are scripts (bots) and not people.
     pub(super) fn scripts_among(&self, buyers: usize) -> usize {
         buyers * usize::from(self.scripts.unwrap_or(0)) / 10_000
     }
@@ -162,7 +164,8 @@ impl Plan {
 }
 
 impl Speed {
-    /// How many buyers a second the limits allow, if each needs one call to each of `endpoints`.
+    /// Returns how many buyers per second the rate limits allow, if each buyer makes one call to each of
+    /// `endpoints` endpoints. Returns `None` if there is no limit.
     pub(super) fn limit(&self, endpoints: u32) -> Option<f64> {
         let each = self.rate.map(|rate| f64::from(rate.get()));
         let total = self.total_rate.map(|rate| f64::from(rate.get()) / f64::from(endpoints));
@@ -175,7 +178,7 @@ pub(super) fn counted(count: usize, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }
 
-/// A count, to compute a rate or a share with.
+/// Converts a count to `f64`, for computing a rate or a share.
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
 pub(super) const fn real(count: usize) -> f64 {
     count as f64

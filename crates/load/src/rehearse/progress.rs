@@ -13,9 +13,10 @@ use super::timeline::{Stage, Timeline};
 const LINE: Duration = Duration::from_secs(2);
 
 pub(super) enum Progress {
-    /// One for each stage. They disappear when they are dropped.
+    /// One progress bar for each stage. Dropping a bar removes it from the terminal.
     Bars(Vec<ProgressBar>),
-    /// When the first line and the latest one were due.
+    /// Prints progress as plain lines, for when stderr is not a terminal. Holds the times at which the
+    /// first and the latest line were due.
     Lines(Option<(Instant, Instant)>),
     Nothing,
 }

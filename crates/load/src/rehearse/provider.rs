@@ -23,7 +23,7 @@ use crate::nodes::Nodes;
 
 /// Webhooks in flight.
 const WEBHOOK_CONNECTIONS: usize = 32;
-/// A webhook is retried for this long, which is less than its signature is good for.
+/// How long a webhook delivery is retried. This is shorter than the validity of the webhook's signature.
 const WEBHOOK_LIMIT: Duration = Duration::from_mins(4);
 /// The provider has settled when nothing has happened for this long.
 const QUIET: Duration = Duration::from_millis(500);
@@ -54,7 +54,8 @@ pub(crate) struct Charge {
 pub(super) struct Webhooks {
     pub(super) sent: usize,
     pub(super) accepted: usize,
-    /// Answered with a client error, such as for a wrong signature.
+    /// The number of webhooks that a node answered with a client error, for example because of a wrong
+    /// signature.
     pub(super) refused: usize,
 }
 

@@ -31,7 +31,8 @@ pub(super) struct Report {
     /// The bottleneck comes first.
     pub(super) findings: Vec<Finding>,
     pub(super) checks: Vec<Check>,
-    /// The same sale under first come, if this one had a draw.
+    /// For comparison, the report of the same sale run as first come, first served. Present only if this
+    /// run had a draw.
     first_come: Option<Box<Self>>,
 }
 
@@ -290,7 +291,7 @@ impl Report {
         Some(self.paid_per_second()? / self.plan.payment_limit()?)
     }
 
-    /// The totals of paid orders, and what the provider has kept.
+    /// Returns two sums: the totals of all paid orders, and the provider's charges minus its refunds.
     fn money(&self) -> [i64; 2] {
         let paid = self.evidence.orders.values().filter(|order| order.is_paid());
         let kept = self.evidence.books.charges.iter().map(|charge| charge.amount - charge.refunded);

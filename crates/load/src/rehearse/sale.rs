@@ -1,4 +1,4 @@
-//! The sale of a rehearsal, and the moments for which all buyers wait.
+//! The sale that a rehearsal runs, and the start signals that all buyers wait for.
 
 use std::cell::OnceCell;
 use std::time::Duration;
@@ -13,10 +13,11 @@ use super::plan::{Opening, Plan};
 use crate::{draw, requests};
 
 const TITLE: &str = "Rehearsal";
-/// Until entries open, the draw is further ahead than creating accounts can take.
+/// How far ahead a sale's opening is scheduled until the buyers are ready. This is longer than creating
+/// their accounts can take.
 const POSTPONED: Duration = Duration::from_hours(24);
-/// Time for all to enter. The test clock skips what is left of it, so it must be less than the 5
-/// minutes by which the time in a webhook of Stripe may be off.
+/// The time that buyers get to enter the draw. The test clock then skips the remainder, so this must be
+/// less than the 5 minutes of clock skew that are tolerated in a Stripe webhook's timestamp.
 const ENTERING: Duration = Duration::from_mins(3);
 
 /// The time between the last page loading and the sale opening.
@@ -27,20 +28,20 @@ type Step = sync::OnceCell<Result<(), String>>;
 
 pub(super) struct Sale {
     pub(super) id: String,
-    /// The start of entries, in a draw.
+    /// The signal for all buyers to start entering the draw, if the sale has one.
     pub(super) entering: Start,
     pub(super) opening: Start,
     admin: Client,
-    /// Whether it opens only once all buyers wait.
+    /// Whether the sale's opening is postponed until all buyers are ready.
     is_postponed: bool,
     announced: Step,
     served: Step,
 }
 
 impl Sale {
-    /// Creates a product and its sale, and lengthens the shop's access tokens. A first-come sale
-    /// for API buyers is open at once, and the buyers wait for each other. Any other sale is
-    /// postponed until the buyers are ready.
+    /// Creates a product and its sale, and extends the lifetime of the shop's access tokens. A
+    /// first-come sale for API buyers is open at once, and the buyers wait for each other. Any other
+    /// sale is postponed until the buyers are ready.
     pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
         let product =
             requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
@@ -90,7 +91,8 @@ impl Sale {
         Ok(())
     }
 
-    /// Sets the time of the draw, once.
+    /// Schedules the sale's opening, and with it the draw, for `ENTERING` from now. Only the first call
+    /// has an effect.
     pub(super) async fn announce(&self) -> Result<(), String> {
         once(&self.announced, async || self.open_in(ENTERING).await).await
     }

@@ -16,7 +16,8 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use super::plan::Preset;
 use super::provider::{stripe, toss};
 
-/// Settings that say where a node is, what it connects to, or where it writes.
+/// The settings that `--set` may not change, because they say where a node is, what it connects to, or
+/// where it writes.
 const OWN: &[&str] = &[
     "auth.issuers",
     "backup.",
@@ -55,7 +56,7 @@ impl NodeSettings {
             }
             config.set(assignment)?;
         }
-        // Some settings of mail make sense only with a server.
+        // Some mail settings pass validation only if an SMTP server is configured, so set a placeholder.
         config.set("mail.transport=smtp")?;
         config.set("mail.smtp.host=127.0.0.1")?;
         config.check()?;

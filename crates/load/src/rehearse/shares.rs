@@ -1,4 +1,5 @@
-//! Who won: the units of scripts and of people, by the orders that the nodes have.
+//! Counts how many units went to scripts (bots) and how many to people, based on the orders that the
+//! nodes have stored.
 
 use serde::Serialize;
 

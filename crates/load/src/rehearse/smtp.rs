@@ -1,7 +1,7 @@
-//! The stand-in for a mail server: SMTP on loopback, into an inbox for each buyer.
+//! A simulated SMTP server on loopback, with an inbox for each buyer.
 //!
-//! It takes its time after the final dot, and keeps a message even if the sender has hung up by then.
-//! Above its rate it replies as Amazon SES does.
+//! It delays its reply after the dot that ends a message, and keeps the message even if the sender has
+//! disconnected by then. When its rate limit is exceeded, it replies as Amazon SES does.
 
 use std::io;
 use std::rc::Rc;

@@ -77,7 +77,8 @@ pub(super) struct Timeline {
     records: RefCell<BTreeMap<Stage, Record>>,
 }
 
-/// Times are seconds since the timeline began, in ascending order.
+/// The measurements of one stage. Points in time are in seconds since the timeline began, in ascending
+/// order.
 #[derive(Default)]
 struct Record {
     entered: Vec<f64>,
@@ -216,7 +217,7 @@ pub(super) fn rounded(figure: f64) -> f64 {
 
 #[cfg(test)]
 impl Summary {
-    /// A stage that all its buyers got through after the same wait.
+    /// Builds a summary for tests, in which all `buyers` completed `stage` after `wait` seconds.
     pub(super) fn example(stage: Stage, buyers: usize, wait: f64) -> Self {
         let entered = vec![0.0; buyers];
         let done = vec![wait; buyers];

@@ -1,4 +1,5 @@
-//! What an open page does by itself: it listens to its sale, or polls as often as the node says.
+//! Simulates the background traffic of an open page, which listens to its sale's event stream or polls
+//! at the interval that the node sets.
 
 use std::rc::Rc;
 

@@ -6,7 +6,8 @@ use firstcome_domain::value::RowStamp;
 use super::{Mac, TokenKey, mac};
 use crate::fairness::FairnessKeys;
 
-/// What the keyring of the cluster says about the versions, and the cluster's own keys.
+/// The cluster's keyring in memory: which master key versions are active and retired, and the decrypted
+/// cluster keys.
 pub struct LoadedKeyring {
     /// The stamp of the keyring row that this was loaded from.
     pub row: RowStamp,
@@ -81,7 +82,7 @@ pub struct ClusterKeys {
     pub email: KeySet<Mac>,
     /// Seals reasons in the audit log.
     pub reason: KeySet<[u8; 32]>,
-    /// Seals the secrets of webhooks and connections, and what ACME needs.
+    /// Encrypts the secrets of webhooks, the credentials of external services, and the ACME keys.
     pub webhook: KeySet<[u8; 32]>,
 }
 

@@ -64,7 +64,7 @@ pub enum KeyError {
     /// The operating system provided no random bytes.
     #[error("the operating system provided no random bytes")]
     Random,
-    /// This build cannot verify what it signs.
+    /// The self-test failed: this build cannot verify a token that it has signed.
     #[error("this build cannot sign and verify tokens")]
     Probe,
 }

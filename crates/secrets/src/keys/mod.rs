@@ -33,7 +33,7 @@ pub(crate) use self::signing::{TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
 pub struct Version {
     /// Number in the key file.
     pub number: u32,
-    /// Signs and verifies the tokens of tools.
+    /// Signs and verifies the access tokens of tools that hold the master key, such as the CLI.
     pub tokens: TokenKey,
     /// Signs cursors.
     pub cursor: Mac,

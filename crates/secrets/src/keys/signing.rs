@@ -21,7 +21,8 @@ pub struct TokenKey {
     pub id: String,
     /// The key for signing.
     pub encoding: EncodingKey,
-    /// Verifies. The JWT crate would prepare the key anew for each token.
+    /// Verifies signatures. It is keyed once, whereas the JWT crate would prepare the key again for each
+    /// token.
     mac: Mac,
 }
 

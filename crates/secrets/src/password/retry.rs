@@ -1,8 +1,9 @@
-//! When a client whose password found the pool busy should try again.
+//! Decides when a client should retry after the busy password-hashing pool has refused it.
 //!
-//! With a random wait, the last clients of a crowd stay away while the pool is already idle. So refused
-//! clients get retry slots one after the other, at the rate at which the pool works. When the next few
-//! seconds are booked, the others wait for a random time, which keeps the wait short during a flood.
+//! With a purely random wait, the last clients of a crowd would still be waiting when the pool is
+//! already idle. So refused clients get consecutive retry slots, at the rate at which the pool works.
+//! Once the next few seconds are booked, further clients wait for a random time, which keeps the wait
+//! short during a flood.
 
 use std::time::Duration;
 

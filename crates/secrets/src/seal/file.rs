@@ -1,5 +1,5 @@
-//! Backups and the log archive. Each backup, and the log of each incarnation, has a key of its own,
-//! derived from the master key.
+//! Encryption of backups and the log archive. Each backup, and the archived log of each incarnation (a
+//! history of the cluster between restores), has its own key, derived from the master key.
 
 use firstcome_domain::value::Sealed;
 use firstcome_raft::{Cipher, Place};

@@ -32,13 +32,13 @@ pub use self::transient::{
 };
 pub use self::user::{AccountField, DataKey};
 
-/// Under a key derived from the master key.
+/// Marks a value that is encrypted with a key derived from the master key.
 const BY_MASTER: u8 = 1;
-/// Under a user's own key.
+/// Marks a value that is encrypted with a user's data key.
 const BY_USER: u8 = 2;
-/// Under a key of the cluster.
+/// Marks a value that is encrypted with one of the cluster's keys.
 const BY_CLUSTER: u8 = 3;
-/// Under a key of one request.
+/// Marks a value that is encrypted with a key that belongs to a single request.
 const BY_REQUEST: u8 = 4;
 const AES_256_GCM: u8 = 1;
 const HEAD_BYTES: usize = 6;

@@ -20,11 +20,11 @@ pub enum AccountField {
     Profile,
     /// The hash of the password.
     Password,
-    /// The issuer and subject of a shop's own user.
+    /// The token issuer and subject of a user from the seller's own login system.
     External,
     /// The secret of their authenticator app.
     SecondFactor,
-    /// The name in a statement of withdrawal.
+    /// The name with which the user signed a withdrawal from a purchase.
     Signature,
 }
 

@@ -38,7 +38,8 @@ pub enum TokenError {
     Invalid,
     /// It has expired.
     Expired,
-    /// Not accepted from one of the configured issuers either; the sentence says why.
+    /// The token is not one of this cluster's, and the configured external issuers do not accept it
+    /// either. Holds the reason.
     Refused(&'static str),
     /// It names a key of the keyring, which this node has not received yet.
     KeyringMissing,
@@ -83,7 +84,7 @@ fn seconds_of(instant: Millis) -> u64 {
     u64::try_from(instant.get() / 1_000).unwrap_or_default()
 }
 
-/// Whom a verified token stands for. What the rows say of them is looked up later (`identity`).
+/// The caller that a verified token identifies. Their stored state is looked up later, in `identity`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bearer {
     /// A tool that holds the master key, acting as this user in this role.
@@ -93,7 +94,7 @@ pub enum Bearer {
         /// Their role.
         role: Role,
     },
-    /// A user of a shop's own issuer.
+    /// A user from the seller's own login system, an external token issuer.
     External(External),
     /// A user who logged in.
     Session(SessionClaim),
@@ -108,11 +109,13 @@ pub struct SessionClaim {
     pub user: UserId,
     /// The session that the login opened.
     pub session: SessionId,
-    /// The user's epoch when it was signed.
+    /// The user's epoch when the token was signed. Incrementing a user's epoch invalidates all their
+    /// earlier sessions.
     pub epoch: u32,
     /// The log entry that opened the session.
     pub revision: Revision,
-    /// In log time, like the session itself. It is checked together with the session's row.
+    /// The token's validity period, in log time like that of the session. It is checked together with
+    /// the session's row.
     pub life: Validity,
 }
 
@@ -124,7 +127,8 @@ struct Header {
     kid: String,
 }
 
-/// The claims of our tokens: those of a tool have `role`, those of a session the last three.
+/// The JWT claims of this cluster's tokens. Only a tool's token has `role`, and only a session's token
+/// has `sid`, `ep` and `rev`.
 #[derive(Serialize, Deserialize)]
 struct Claims<'a> {
     #[serde(borrow)]
@@ -234,7 +238,8 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     }
     let (message, signature) = token.rsplit_once('.').ok_or(TokenError::Invalid)?;
     let (header, claims) = message.split_once('.').ok_or(TokenError::Invalid)?;
-    // Most headers are as we write them, and need not be parsed.
+    // Most token headers are identical to the encoded header of one of our keys, so they can be matched
+    // without parsing.
     let ring = keys.ring();
     let of_sessions = ring.iter().flat_map(|ring| ring.own.tokens.all().map(|(_, key)| key));
     let of_tools = keys.versions().map(|version| &version.tokens);
@@ -261,7 +266,8 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
     let (id, claims) = check(&payload)?;
     claims.life().check_at(now)?;
     let role = claims.role.as_deref().and_then(Role::parse).ok_or(TokenError::Invalid)?;
-    // Refuses the identity of the cluster itself, which may do what no admin may.
+    // Refuse a token that names the cluster itself as its user, because that identity may do things that
+    // no admin may.
     if id == AuditEntry::CLUSTER && role == Role::Admin {
         return Err(TokenError::Invalid);
     }

@@ -18,7 +18,7 @@ pub const PREFIX: &str = "fcapi_";
 const ID_CHARS: usize = 30;
 const SECRET_CHARS: usize = 43;
 
-/// What a key's text claims, before it is checked against its row.
+/// The id and hashed secret from an API key that a client sent, not yet checked against the stored key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeyClaim {
     /// The row of the key.

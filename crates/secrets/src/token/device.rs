@@ -14,8 +14,9 @@ use crate::keys::{ClusterKeys, Mac, feed};
 
 const PREFIX: &str = "dev_";
 
-/// Computes the token that marks a device as known in later logins with this e-mail address. It is
-/// a MAC of the address's index and of its account's number of resets, and so the same on all devices.
+/// Computes the token that marks a device as known in later logins with an e-mail address. It is a MAC
+/// of the address's lookup hash and the account's number of password resets, so it is the same on all
+/// devices.
 pub fn token(keys: &ClusterKeys, owner: (EmailIndex, u32)) -> String {
     let tag = fed(&keys.refresh.active.1, owner).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))

@@ -20,7 +20,8 @@ const PREFIX: &str = "rft_";
 const SESSION_PREFIX: &str = "ses_";
 const SESSION_CHARS: usize = 26;
 
-/// The refresh token of one generation of a session. `session` is its id, with or without `ses_`.
+/// Derives a session's refresh token for `generation`, the number of times that the session has been
+/// refreshed. `session` is its id, with or without the `ses_` prefix.
 pub fn refresh_token(mac: Mac, session: &str, generation: u32) -> String {
     let session = session.strip_prefix(SESSION_PREFIX).unwrap_or(session);
     let tag = fed(mac, session, generation).finalize().into_bytes();
@@ -34,10 +35,11 @@ fn fed(mut mac: Mac, session: &str, generation: u32) -> Mac {
     mac
 }
 
-/// What a node has to prove: that it can make a refresh token, and serves at an address.
+/// A client's challenge to a node, which must prove that it can derive the client's refresh token and
+/// that it serves at `address`.
 ///
-/// The node supplies its own address and never takes it from the client, so an attacker who relays
-/// a challenge to a node gets a proof that is valid only for that node.
+/// The node supplies its own address and never takes it from the client, so an attacker who relays a
+/// challenge to a node gets a proof that is valid only for that node.
 #[derive(Clone, Copy, Debug)]
 pub struct Challenge<'c> {
     /// `HOST:PORT`.
@@ -75,7 +77,7 @@ impl Challenge<'_> {
 /// A token that has the right shape; [`RefreshToken::verify`] says whether it is genuine.
 pub struct RefreshToken<'t> {
     session: &'t str,
-    /// How often the session was refreshed before.
+    /// How many times the session had been refreshed when this token was issued.
     pub generation: u32,
     tag: [u8; 32],
 }

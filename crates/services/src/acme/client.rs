@@ -25,11 +25,12 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// first try an address that does not respond.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.3).timeout(Duration::from_secs(90));
 
-/// An authority that is busy is called again within the same order, if it asks for at most this wait.
+/// The longest `Retry-After` from a busy certificate authority that is waited out, so that the request
+/// can be retried within the same certificate order.
 const SHORT_WAIT: Duration = Duration::from_secs(20);
 const SHORT_WAITS_MAX: u32 = 3;
 
-/// Why an order has failed.
+/// Why a certificate order has failed.
 pub(super) struct OrderError {
     pub(super) problem: String,
     pub(super) cause: FailureCause,
@@ -108,8 +109,8 @@ impl Client {
         let account = self.builder().from_credentials(credentials).await?;
         let names = [Identifier::Dns(name.to_owned())];
         let mut order = account.new_order(&NewOrder::new(&names)).await.map_err(|error| {
-            // Only here does `unauthorized` mean a deactivated account (RFC 8555, 7.3.6). Later it means a
-            // wrong answer to a challenge.
+            // While an order is being created, `unauthorized` means a deactivated account (RFC 8555,
+            // 7.3.6). In later requests it means a wrong answer to a challenge.
             let is_closed =
                 matches!(&error, Error::Api(problem) if kind_of(problem) == "unauthorized");
             let error = OrderError::from(error);
@@ -176,7 +177,8 @@ impl Client {
                 tokio::time::sleep(wait).await;
                 continue;
             }
-            // A proxy in front of the authority sends no problem document.
+            // The body may not be an ACME problem document, because the error may come from a proxy in
+            // front of the certificate authority.
             let problem = serde_json::from_slice::<Problem>(response.body())
                 .ok()
                 .filter(|it| it.r#type.is_some());

@@ -22,7 +22,7 @@ use firstcome_storage::query::ReadView;
 pub use self::options::{AcmeOptions, Authority};
 pub(crate) use self::worker::keep_certificates;
 
-/// This many failures in a row raise the alarm.
+/// This many consecutive failures to order a certificate raise an alarm.
 const FAILURES_MIN: u32 = 3;
 const HOUR_MS: i64 = 3_600_000;
 
@@ -74,7 +74,8 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
             None
         };
     }
-    // The next attempt may also be far away, if the authority has asked for a long wait.
+    // Compare the expiry with the next attempt and not only with `now`, because the authority may have
+    // asked for a long wait.
     let is_urgent = certificate.is_none_or(|it| {
         it.renews_at() <= now && it.expires_at < now.max(entry.next_at).plus(24 * HOUR_MS)
     });

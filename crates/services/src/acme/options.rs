@@ -13,12 +13,12 @@ use crate::outbound::{self, WebUrl};
 /// Where the shop's certificate comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AcmeOptions {
-    /// The shop's first name; empty if the cluster orders no certificate.
+    /// The shop's primary DNS name. Empty if the cluster orders no certificate.
     pub name: String,
-    /// The directory of the authority.
+    /// The URL of the certificate authority's ACME directory.
     pub url: String,
-    /// The authorities that its own certificate is checked against; those of the operating system
-    /// if empty.
+    /// The file with the root certificates that verify the ACME server's own TLS certificate. If empty,
+    /// those of the operating system are used.
     pub ca_file: String,
 }
 

@@ -1,7 +1,8 @@
-//! The leader orders a certificate for each name when that is due.
+//! The leader orders a certificate for each of the shop's DNS names when one is due.
 //!
-//! It probes the name first, because the authority allows few failures. A failed probe delays an order only
-//! for a while: some networks do not let a host reach its own public address.
+//! It first probes that the name is reachable, because the certificate authority allows only a few
+//! failed orders. A failed probe delays an order only for a while: some networks do not let a host reach
+//! its own public address.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,12 +22,14 @@ use crate::certificate::Issued;
 use crate::names::{NameProbe, Site, create_list, one_line, propose, record_reached};
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long a name's first order waits for all its addresses to answer. Hosts may still be joining.
+/// How long the first certificate order for a DNS name waits for all of the name's IP addresses to
+/// answer a probe. Hosts may still be joining.
 const FIRST_WAIT: Duration = Duration::from_mins(10);
-/// How long an order waits for the addresses if the certificate has expired. Hosts may still be booting.
+/// How long the order that replaces an expired certificate waits for the DNS name's IP addresses to
+/// answer a probe. Hosts may still be booting.
 const EXPIRED_WAIT: Duration = Duration::from_mins(1);
-/// How long a renewal waits for the addresses. That is enough for the other nodes to apply a new account,
-/// but a dead host is not waited for.
+/// How long a certificate renewal waits for the DNS name's IP addresses to answer a probe. That is
+/// enough for the other nodes to learn of a new ACME account, but too short to wait for a dead host.
 const RENEWAL_WAIT: Duration = Duration::from_secs(3);
 /// How many times the result of an order is proposed before giving up. A lost certificate has to be ordered
 /// again, which counts against the authority's limits.
@@ -51,7 +54,8 @@ impl Orders<'_> {
     /// missing. Never returns.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
-        // When the order of each name began to wait for its addresses.
+        // For each DNS name, when its certificate order began to wait for the name's IP addresses to
+        // answer a probe.
         let mut waiting = BTreeMap::<String, Instant>::new();
         loop {
             sleep(PERIOD).await;
@@ -65,7 +69,7 @@ impl Orders<'_> {
                     );
                 }
             } else if !level.has(Feature::Names) || create_list(self.site, self.node).await {
-                // Below level 5, the rows have room for one certificate only.
+                // Below feature level 5, the replicated state can store only one certificate.
                 let count = if level.has(Feature::Names) { usize::MAX } else { 1 };
                 let before = std::mem::take(&mut waiting);
                 for ListedName { name, .. } in self.names().all.iter().take(count) {
@@ -118,7 +122,8 @@ impl Orders<'_> {
     /// `probe_wait_limit`, it is placed anyway. A name that only waits for its addresses is ordered
     /// early once they answer; until then, the call sleeps for `RENEWAL_WAIT` and returns `Idle`.
     async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
-        // A new leader may not have applied the last result yet.
+        // Check again after catching up with the log, because a new leader may not have applied the
+        // result of the last certificate order yet.
         if self.pending(name).is_none()
             || self.node.linearize().await.is_err()
             || self.pending(name).is_none()
@@ -147,7 +152,8 @@ impl Orders<'_> {
                 return Progress::Idle;
             }
             if waited <= self.probe_wait_limit(&entry, &probe) {
-                // The nodes need a moment to apply a new account, and that is not worth a report.
+                // Report only a problem that lasts, because probes also fail for a moment while the
+                // nodes apply a new ACME account.
                 if waited > RENEWAL_WAIT && entry.problem.as_ref() != Some(problem) {
                     tracing::warn!("the certificate for {name} is not ordered yet: {problem}");
                     self.record(name, OrderStep::Waiting(problem.clone())).await;
@@ -175,7 +181,8 @@ impl Orders<'_> {
     /// certificate, and `FIRST_WAIT` for none.
     fn probe_wait_limit(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
         let names = self.names();
-        // If an earlier order has succeeded, the authority can reach addresses that this node cannot.
+        // If a certificate was issued before, the authority can reach the shop's addresses even where
+        // this node cannot, so an inconclusive probe is not worth a long wait.
         let is_blind = names.all.iter().any(|it| it.certificate.is_some())
             && probe.is_inconclusive(&names, self.node.id());
         match entry.certificate {
@@ -275,7 +282,8 @@ impl Orders<'_> {
     }
 }
 
-/// Whether a name's order waits for its addresses.
+/// Whether a certificate order is being put off, usually until the DNS name's IP addresses answer a
+/// probe.
 #[derive(PartialEq, Eq)]
 enum Progress {
     Idle,

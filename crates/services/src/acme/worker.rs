@@ -1,4 +1,4 @@
-//! Every node serves the names and the certificates that the rows hold.
+//! Keeps each node serving the DNS names and certificates that are stored in the replicated state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +29,8 @@ pub(crate) fn keep_certificates(
     (site, certificates): (Arc<Site>, Arc<Certificates>),
 ) -> impl Future<Output = ()> + use<> {
     let keyring = KeyLoader::new(node.clone(), keys);
-    // This must happen before the ports open, or they would redirect to the outdated name in the settings.
+    // Load the stored DNS names before the ports open, or requests would be redirected to the outdated
+    // name in the settings.
     follow_names(&node, &site);
     async move {
         let orders =
@@ -61,7 +62,8 @@ async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Ce
 fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
     let (names, acme) = node.read(|rows| (site.names(rows), rows.get::<Acme>(()))).ok()?;
     let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));
-    // Without an account, as after a restore, probes still need an answer that only this shop gives.
+    // Without an ACME account, as after a restore, there is no thumbprint. Reachability probes still
+    // need a response that only this shop gives, so use a hash of the cluster's id.
     let of_cluster = || hex::encode(Sha256::digest(node.cluster_uuid()));
     names.inspect(|names| site.serve(names, thumbprint.unwrap_or_else(of_cluster)))
 }

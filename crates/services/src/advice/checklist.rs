@@ -234,7 +234,8 @@ fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     unset.map(advise).collect()
 }
 
-/// Returns a finding if the shop has no tax rate. `run` precedes the command in the advice.
+/// Returns a finding if the shop has no tax rate. `run` is the text that introduces the suggested CLI
+/// command.
 fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     let advice = format!(
         "The shop has no tax rate, so orders show no tax. {run} `firstcome shop set --tax PERCENT`, \
@@ -243,7 +244,8 @@ fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     Vec::from_iter(profile.tax_basis_points.is_none().then(|| finding("tax_basis_points", advice)))
 }
 
-/// Returns a finding if the shop has no shipping rules. `run` precedes the command in the advice.
+/// Returns a finding if the shop has no shipping rules. `run` is the text that introduces the suggested
+/// CLI command.
 fn shipping(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     let advice = format!(
         "The shop has no shipping rules, so it ships to every country for free. {run} \
@@ -305,7 +307,8 @@ fn timers(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
     risky_timers(settings).map(advise).collect()
 }
 
-/// A setting's name and value, what that value does, and the value of a new cluster.
+/// An order timer with a risky value: the setting's name, its value in milliseconds, the risk, and the
+/// default of a new cluster.
 type RiskyTimer = (&'static str, i64, &'static str, Option<i64>);
 
 /// Lists the order timers in `settings` that are shorter than a new cluster's defaults, or are on

@@ -35,8 +35,8 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     advice
 }
 
-/// Recommends `storage.repair` to the members that could use it. Until the upgrade is finalized, the
-/// setting would keep a node from going back.
+/// Returns advice to turn on `storage.repair` on the members that could use it. Gives none until the
+/// upgrade is finalized, because the setting would prevent a node's downgrade.
 pub fn on_repair(cluster: &ClusterStatus, disks: &[(String, DiskReport)]) -> Option<String> {
     let without = disks.iter().filter(|(_, it)| it.repairs == Some(false));
     let names = without.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");

@@ -43,15 +43,16 @@ pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
 
 const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
-/// Sessions and API keys end, because some may have ended after the backup. Open sales pause, and
-/// products with units in general stock are withdrawn, because more may have been sold. Effects are
-/// held, because they may have been carried out or cancelled.
+/// Generates the commands that make a restored shop safe. Sessions and API keys end, because some may
+/// have ended after the backup. Open sales pause, and products with units in general stock are taken off
+/// sale, because more may have been sold. Effects (mails and provider calls) are held, because they may
+/// have been carried out or cancelled.
 ///
-/// From level 2 on, the hold also keeps units that are freed later from being sold. At level 1 it
-/// does not, so every product is withdrawn.
+/// From feature level 2 on, the hold also keeps units that are freed later from being sold. At level 1
+/// it does not, so every product is taken off sale.
 #[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
-    /// The command that holds effects; `None` once it has been issued.
+    /// The command that pauses outgoing mails and provider calls. `None` once it has been issued.
     hold: Option<EffectsHold>,
     purpose: RestorePurpose,
     origin: Origin,
@@ -63,13 +64,14 @@ pub struct AfterRestore {
 /// The point at which the restored data branches off from its earlier history.
 #[derive(Clone, Copy, Debug)]
 pub struct Origin {
-    /// The incarnation that the data came from.
+    /// The incarnation that the data came from. Each restore or recovery starts a new incarnation of the
+    /// cluster.
     pub incarnation: u32,
     /// The last revision of that incarnation that the data contains.
     pub revision: Revision,
     /// The wall clock's time now.
     pub now: Millis,
-    /// Whether the operator chose to give up the later changes.
+    /// Whether the operator chose to discard the changes made after the restore point.
     pub gives_up_the_rest: bool,
 }
 
@@ -166,7 +168,8 @@ impl AfterRestore {
         let lost_until = now.plus(ahead_ms).max(rows.applied().now);
         // Entries that were logged after the data was rolled back are not part of the history in the bucket.
         let shared_until = rows.get::<StaleData>(()).and_then(|it| it.shared_until);
-        // A recovery continues the same shop, so a copy stays a copy.
+        // A recovery from a surviving node continues the same shop, so a rehearsal copy remains a
+        // rehearsal copy.
         let stays_copy = source == RestoreSource::Survivor && is_rehearsal(rows);
         let point = RestorePoint {
             base: Some((incarnation, shared_until.map_or(revision, |it| it.min(revision)))),
@@ -192,7 +195,8 @@ impl AfterRestore {
         let mut commands = Vec::new();
         if level.has(Feature::Connections) {
             let keeps_connections = purpose == RestorePurpose::RealShop;
-            // `CredentialsDrop` pauses orders by a flag in this row, so the row has to exist.
+            // `CredentialsDrop` pauses certificate orders by setting a flag in the `Acme` row, so create
+            // that row if it is missing.
             if purpose == RestorePurpose::Rehearsal && rows.get::<Acme>(()).is_none() {
                 let why = "a restored copy orders no certificate".to_owned();
                 commands.push(Command::by_node(Action::AcmeReport(AcmeReport::Waiting(why))));

@@ -28,8 +28,8 @@ use super::second_factors::{self, SecondFactors};
 #[derive(Debug, Default)]
 pub struct Revocations {
     erased: BTreeSet<UserId>,
-    /// Users whose erasure was requested, but may have been refused given these rows. They are
-    /// blocked instead.
+    /// Users whose erasure was requested after the restore point, but may have been refused, judging by
+    /// the restored state. They are blocked instead of erased.
     doubtful: BTreeSet<UserId>,
     blocked: BTreeSet<UserId>,
     /// The last secret of each webhook, or `None` if the webhook was removed.
@@ -50,13 +50,15 @@ enum Step {
     SecondFactors,
     Webhooks,
     Activate,
-    /// Rewraps the keys of users, from this position in the index.
+    /// Re-encrypts users' data keys with the active master key version, resuming at this old key version
+    /// and user id.
     Rewrap((u32, UserId)),
     Retire,
     Done,
 }
 
-/// The revocations that the restored rows lack.
+/// The revocations, such as erasures and blocks, that were made after the restore point and are missing
+/// from the restored state.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Revoked {
     /// Erased users.
@@ -96,8 +98,8 @@ impl Revocations {
         let done = later.done.iter().map(|action| (action, true));
         for (action, is_done) in done.chain(later.asked.iter().map(|action| (action, false))) {
             match action {
-                // Unlike the other revocations, an erasure cannot be undone, so a doubtful one only
-                // blocks.
+                // An erasure cannot be undone, unlike the other revocations. So if it may have been
+                // refused originally, only block the user.
                 Action::UserErase(erase) if !is_done && !may_be_erased(rows, erase.id) => {
                     all.doubtful.insert(erase.id);
                 }
@@ -140,8 +142,8 @@ impl Revocations {
     pub fn missing_in(&self, rows: &dyn RowSource) -> Revoked {
         let user = |id: &UserId| rows.get::<User>(*id);
         let is_there = |id: &&UserId| user(id).is_some_and(|it| it.status != UserStatus::Erased);
-        // Users of a shop's own issuer have no row until they order, so a user without a row still
-        // needs blocking.
+        // Users from the seller's own login system have no row until they order, so a user without a row
+        // still needs blocking.
         let may_act = |id: &&UserId| user(id).is_none_or(|it| it.is_active());
         let is_higher = |(id, role): &(&UserId, &Role)| {
             user(id).is_some_and(|it| it.role.place() > role.place())

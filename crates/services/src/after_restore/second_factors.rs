@@ -17,7 +17,7 @@ pub(super) struct SecondFactors(BTreeMap<UserId, State>);
 
 #[derive(Debug)]
 struct State {
-    /// The secret of a setup that waits for its first code.
+    /// The TOTP secret of an unfinished setup, which the user has yet to confirm with a first code.
     begun: Option<Sealed>,
     confirmed: Option<Credentials>,
 }

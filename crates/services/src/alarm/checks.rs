@@ -25,12 +25,13 @@ use crate::{acme, draws, mail, names, payment, webhook};
 
 /// How long before it expires a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
-/// The time within which [`RESTART_LOOP_STARTS`] starts are a loop.
+/// A node that starts [`RESTART_LOOP_STARTS`] times within this period is in a restart loop.
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 
 const AT_ONCE: Duration = Duration::ZERO;
-/// Gives the leader time to do or retry work that is already overdue when it first sees it, as after
-/// a restart of the whole shop or an advance of the test clock. The mail is still queued within 10 s.
+/// The delay before an alarm about overdue work is mailed. It gives the leader time to do or retry work
+/// that is already overdue when it first sees it, as after a restart of the whole shop or an advance of
+/// the test clock. The mail is still queued within 10 s.
 const CATCH_UP_TIME: Duration = Duration::from_secs(4);
 /// Longer than a node takes to restart, or a usual host to reboot.
 pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
@@ -38,7 +39,8 @@ pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
 const MAINTENANCE_TIME: Duration = Duration::from_mins(30);
 /// Longer than a rolling upgrade takes.
 const UPGRADE_TIME: Duration = Duration::from_hours(1);
-/// The manual advises watching a new release for a day before finalizing the upgrade.
+/// How long an upgrade may stay unfinalized before that is mailed as an alarm. The manual advises
+/// watching a new release for a day before finalizing.
 const TRIAL_TIME: Duration = Duration::from_hours(48);
 
 const REPAIR_REMEDY: &str = "Keep the other nodes running until its repair has finished, or give it up with `firstcome cluster remove`";
@@ -71,7 +73,8 @@ pub(super) enum Test {
     Report(fn(&NodeReport, Millis) -> Option<String>),
     /// Raises the alarm for each member that reports the condition with this name.
     Condition(&'static str),
-    /// Raises the alarm for each node that has left for its repair, and has not joined again.
+    /// Raises the alarm for each node that has left the cluster to replace its damaged data, and has not
+    /// rejoined yet.
     Rejoining,
     /// Runs on the replicated state of the local node.
     Rows(RowsTest),
@@ -141,7 +144,8 @@ pub(super) const CHECKS: &[Check] = &[
         name: "no_quorum",
         cause: "The node knows no leader that can commit changes, so nobody can buy",
         test: Test::Cluster(|cluster, now| {
-            // Other entries report these two causes, each with its own remedy.
+            // An unverified clock and a cloned host have their own entries in this table, each with its
+            // own remedy.
             if have_undecided_clock(cluster) || is_clone(cluster) {
                 return None;
             }

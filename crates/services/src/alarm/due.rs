@@ -23,12 +23,13 @@ pub struct DueAlarms(AtomicBool);
 type FirstSeen = BTreeMap<(&'static str, Option<String>), Millis>;
 
 impl DueAlarms {
-    /// Returns whether there is such an alarm.
+    /// Returns whether this node sees an alarm that has lasted long enough to be mailed.
     pub fn exist(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Keeps the answer up to date. Never returns.
+    /// Polls the members regularly, and records whether any alarm has lasted long enough to be mailed.
+    /// Never returns.
     pub(crate) async fn watch(self: Arc<Self>, node: Node) {
         let mut first_seen = FirstSeen::new();
         loop {

@@ -36,7 +36,8 @@ pub(crate) use self::repair::report_repair;
 use crate::mail::unused_codes;
 use crate::names::{self, Findings, NAME_UNREACHABLE};
 
-/// This many starts in a short time, with no orderly stop between them, are a loop.
+/// A node that starts this many times in a short period, with no clean shutdown in between, is in a
+/// restart loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
 /// The condition of a node that could sell, but cannot open its port for browsers.
 pub const HTTPS_CLOSED: &str = "https_closed";
@@ -87,9 +88,9 @@ pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
     find(node, cluster, now).iter().map(Raised::to_alarm).collect()
 }
 
-/// Sets or removes `name_unreachable` in `alarms` by this node's latest probe, whose result may not
-/// be stored yet, and without a leader cannot be. A successful probe does not clear a confirmed
-/// fault in the database.
+/// Adds or removes the `name_unreachable` alarm according to this node's latest probe of the shop's DNS
+/// names. That result may not be stored yet, and cannot be stored without a leader. A successful probe
+/// does not clear a confirmed fault in the database.
 pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
     let is_confirmed = node.read(|rows| names::fault(rows, true)).is_ok_and(|it| it.is_some());
     // The leader may see a fault that this node cannot, such as a firewall in front of this very host.

@@ -24,7 +24,8 @@ pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
     Some(format!("{} leads, but cannot commit", leader.name))
 }
 
-/// Returns an alarm text if the member is down, and may simply be started.
+/// Returns an alarm text if the member is down and there is no sign of damaged data, so that it can
+/// simply be restarted.
 pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     if damage_warning(cluster, member).is_some() {
         return None;
@@ -37,8 +38,8 @@ pub(super) fn member_left(cluster: &ClusterStatus, member: &Member) -> Option<St
     Some(format!("{}; {}", silence(cluster, member)?, damage_warning(cluster, member)?))
 }
 
-/// Describes the silence of an unreachable member, unless it is known to be running and this node's own
-/// link to it is blocked.
+/// Returns an alarm text for a member that does not respond. Returns `None` if it is reachable, or is
+/// known to be running and only this node's link to it is blocked.
 fn silence(cluster: &ClusterStatus, member: &Member) -> Option<String> {
     let mut failing = failing(cluster, LinkState::Blocked);
     let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));
@@ -51,7 +52,8 @@ fn silence(cluster: &ClusterStatus, member: &Member) -> Option<String> {
 
 /// Returns a warning if damaged data may be why a member does not respond.
 fn damage_warning(cluster: &ClusterStatus, member: &Member) -> Option<&'static str> {
-    // Nodes that have lost their files do not answer each other, although they keep running.
+    // If this node has lost its files, the silent member may have too: such nodes keep running, but do
+    // not answer each other.
     let has_lost_files =
         |it: &Member| it.id == cluster.node_id && it.conditions.contains_key(DATA_DAMAGED);
     if cluster.members.iter().any(has_lost_files) {
@@ -111,8 +113,8 @@ pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<Str
     Some(format!("{elections} elections in 10 minutes"))
 }
 
-/// Returns the `(from, to)` members of each link that is in `state` although its target is running,
-/// which means that some member hears from the target.
+/// Returns the `(from, to)` members of each link that is in `state` although its target is running. A
+/// member counts as running if any other member hears from it.
 fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&Member, &Member)> {
     let runs = |id| cluster.links().any(|(_, to, link)| to.id == id && link.is_heard);
     let failing = cluster.links().filter(move |(_, to, link)| link.state == state && runs(to.id));

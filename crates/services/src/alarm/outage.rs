@@ -26,7 +26,8 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after an attempt that reached no admin.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
-/// A node that has lost its files and still runs after this long may hold the last copy.
+/// How long a node that has lost its files waits without a leader before it mails the admins. If it is
+/// still running by then, it may hold the last copy of the data.
 const QUARANTINE_TIME: Duration = Duration::from_secs(10);
 
 /// The worker that mails the admins directly during an outage.
@@ -62,7 +63,8 @@ impl OutageMail {
             if network::no_quorum(&cluster, now).is_none() {
                 had_leader_at = Instant::now();
             }
-            // A time far in the future came from a wrong clock, and must not silence this node.
+            // Compare in both directions: a last-mail time far in the future came from a wrong clock,
+            // and must not suppress this node's mails.
             let is_recent = |at: Millis| (now.get() - at.get()).abs() < REPEAT_AFTER_MS;
             let patience =
                 if self.node.is_in(Mode::Quarantined) { QUARANTINE_TIME } else { RESTART_TIME };

@@ -1,5 +1,5 @@
-//! Tells the admins that this node has repaired itself. The alarm about its damage may have been too
-//! short for the leader to see. If that was mailed, the rules drop this second mail.
+//! Mails the admins that this node has repaired its damaged data, because the damage alarm may have
+//! ended before the leader saw it. If that alarm was mailed after all, the rules drop this second mail.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
-//! Which log entries are worth an upload by themselves.
+//! Decides which log entries count as changes, which justify an upload to the backup bucket.
 //!
-//! Every start adds entries to the log. If those were uploaded, merely booting a clone would take the
-//! bucket from the original. So a leader uploads nothing before the first change.
+//! Every start of a node adds entries to the log. If those were uploaded, merely booting a clone would
+//! take the bucket over from the original. So a leader uploads nothing before the first real change.
 
 use std::io;
 

@@ -16,7 +16,8 @@ use super::shop_files::ShopFiles;
 
 const CONTENT: &str = "This file says which history of the shop is current. Do not delete it.\n";
 
-/// A statement that the history `incarnation` is the current one. The greatest claim counts.
+/// A file in the backup bucket which declares `incarnation` to be the shop's current history. Each
+/// restore or recovery starts a new incarnation. The greatest claim wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Claim {
     /// Counts up from 1.
@@ -25,34 +26,38 @@ pub struct Claim {
     pub incarnation: u32,
 }
 
-/// All claims of a shop.
+/// All of a shop's claim files in the backup bucket. They say which history of the shop is current, and
+/// which leader uploads its log.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Claims {
-    /// The claims of histories, in ascending order.
+    /// The claims that declare an incarnation of the cluster to be the current one, in ascending order.
     pub histories: Vec<Claim>,
-    /// The claims of writers, each after the history that it writes, in ascending order.
+    /// The fencing tokens with which leaders have claimed the right to upload the log, each paired with
+    /// its incarnation, in ascending order.
     pub(super) writers: Vec<(u32, Writer)>,
 }
 
-/// What the claims say about one history.
+/// Whether one incarnation of the cluster is the current one, according to the claim files in the backup
+/// bucket.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ClaimState {
-    /// The greatest claim is its own.
+    /// This incarnation has the greatest claim, so it is the current one.
     Current,
-    /// It is the newest history, but has not written its claim yet.
+    /// This incarnation is the newest, but has not written its claim file yet.
     Unclaimed,
-    /// Another history has taken over.
+    /// Another incarnation has taken over the bucket.
     Superseded,
 }
 
 impl Claims {
-    /// Returns the history that has the greatest claim.
+    /// Returns the current incarnation, which is the one with the greatest claim, or `None` if there are
+    /// no claims.
     pub fn current(&self) -> Option<u32> {
         self.histories.last().map(|claim| claim.incarnation)
     }
 
-    /// Judges the history `own`. An open shop claims by itself only once, so two shops never take the
-    /// bucket from each other in turn.
+    /// Returns whether the incarnation `own` is current, unclaimed or superseded. An open shop writes a
+    /// claim on its own initiative only once, so two shops never keep taking the bucket from each other.
     pub(crate) fn state_of(&self, own: u32) -> ClaimState {
         let Some(current) = self.current() else { return ClaimState::Unclaimed };
         let has_claimed = self.histories.iter().any(|claim| claim.incarnation == own);
@@ -65,20 +70,22 @@ impl Claims {
         }
     }
 
-    /// Returns the claim with which a history becomes the current one.
+    /// Returns the claim that would make `incarnation` the current one. Its number is one above the
+    /// greatest so far.
     pub(crate) fn next_for(&self, incarnation: u32) -> Claim {
         let number = self.histories.last().map_or(1, |claim| claim.number + 1);
         Claim { number, incarnation }
     }
 
-    /// Returns the greatest writer of a history.
+    /// Returns the greatest fencing token that a leader has claimed for uploading the log of
+    /// `incarnation`.
     pub(super) fn writer_of(&self, incarnation: u32) -> Option<Writer> {
         self.writers.iter().rfind(|(of, _)| *of == incarnation).map(|(_, writer)| *writer)
     }
 }
 
 impl ShopFiles<'_> {
-    /// Lists the claims. With `keys`, it leaves out those that this cluster has not made.
+    /// Lists the shop's claim files. With `keys`, leaves out those that this cluster has not signed.
     pub async fn claims(self, keys: Option<&FairnessKeys>) -> Result<Claims, BucketError> {
         let folder = self.claims_folder();
         let mut claims = Claims::default();
@@ -99,7 +106,7 @@ impl ShopFiles<'_> {
         Ok(claims)
     }
 
-    /// Writes the claim of a history or of a writer, given its name.
+    /// Writes the claim file `name` to the bucket, for either an incarnation or a log writer.
     pub(super) async fn put_claim(self, name: &str) -> Result<(), BucketError> {
         self.bucket.put_whole(name, CONTENT.into()).await
     }
@@ -129,7 +136,7 @@ impl ShopFiles<'_> {
         }
     }
 
-    /// Returns the folder and a statement, followed by the MAC of both.
+    /// Builds a signed name for a claim file: the claims folder, `statement`, and a MAC of both.
     fn signed(self, statement: &str, keys: &FairnessKeys) -> String {
         let name = format!("{}{statement}", self.claims_folder());
         let mac = hex::encode(keys.digest("bucket.claim", &[name.as_bytes()]));

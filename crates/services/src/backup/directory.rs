@@ -14,7 +14,8 @@ use super::{Chunks, run_blocking};
 /// Old backups are deleted when free space is within this distance of the reserve, so that other
 /// writes do not use up the reserve first.
 const HEADROOM_BYTES_MAX: u64 = 256 << 20;
-/// A new backup stops this far above the reserve, for the same reason.
+/// The largest safety margin above the configured free-space reserve. Writing a backup fails once free
+/// space is within the margin, so that other writes do not use up the reserve first.
 const MARGIN_BYTES_MAX: u64 = 4 << 20;
 /// The magic numbers of NFS, SMB (three versions), Ceph and FUSE in `statfs(2)`.
 const NETWORK_FILE_SYSTEMS: [i128; 6] =
@@ -67,8 +68,8 @@ impl Directory {
         .await
     }
 
-    /// Returns the names of the backups, except those of another cluster than this one. They may be
-    /// all that is left of a shop whose host has started a new one.
+    /// Returns the file names of the backups, except those of other clusters. Such a backup may be all
+    /// that is left of an earlier shop on this host.
     pub(super) async fn list(&self, cluster_uuid: &str) -> io::Result<Vec<String>> {
         let dir = self.path.clone();
         let own = cluster_uuid.to_owned();

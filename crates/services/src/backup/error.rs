@@ -82,7 +82,7 @@ pub enum BackupError {
     /// The bucket has a later state of the shop, which a backup of this node would displace.
     #[error("the bucket has a later state of the shop")]
     Outdated,
-    /// The names in the bucket cannot be authenticated yet.
+    /// This node does not have the keys yet that verify the signed file names in the bucket.
     #[error("the cluster's keys are not loaded yet")]
     KeysMissing,
     /// This node cannot read its rows, or has no quorum.
@@ -95,7 +95,8 @@ pub enum BackupError {
 
 impl From<io::Error> for BackupError {
     fn from(error: io::Error) -> Self {
-        // The chunks of a backup carry the errors of storage as I/O errors.
+        // Storage errors that occur while a backup is read arrive wrapped in I/O errors, so unwrap them
+        // to detect corruption.
         match error.get_ref().and_then(|inner| inner.downcast_ref()) {
             Some(damage @ firstcome_storage::Error::Corrupt { .. }) => {
                 Self::Damaged(damage.to_string())

@@ -1,8 +1,8 @@
-//! Holds calls to the outside world back until the bucket has their cause, and has shown that this
-//! shop is still the current one.
+//! Delays calls to external services until the backup bucket has the log entry that caused them, and has
+//! confirmed that no other copy of the shop has taken over. One such upload and check is called a round.
 //!
-//! Workers ask the gate before they take a connection or a permit. So all waiting calls share one round
-//! with the bucket, and those that it has cleared leave at their usual rate.
+//! Workers ask the gate before they take a connection or a permit. So all waiting calls share one round,
+//! and the calls that it clears then go out at their usual rate.
 
 use std::time::Duration;
 
@@ -16,25 +16,25 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
-/// For how long a round clears calls after it has ended, besides twice its own duration. In a busy
-/// shop, the next round ends before that.
+/// How long a finished round (a log upload and takeover check) keeps allowing external calls, in
+/// addition to twice the round's duration. In a busy shop, the next round finishes before that.
 const FRESH_TIME: Duration = Duration::from_secs(2);
 /// How often a waiting call checks whether its node still leads.
 const RECHECK_TIME: Duration = Duration::from_millis(500);
 
-/// Returns whether the shop keeps its history in a bucket now. A restored shop starts to do so when
-/// it is reopened.
+/// Returns whether the shop currently uploads its log to a backup bucket. A restored shop starts to do
+/// so when it is reopened.
 pub fn keeps_history(rows: &ReadView) -> bool {
     rows.level().has(Feature::BucketHistory)
         && rows.get::<Connection>(Service::Backup.number()).is_some()
         && rows.get::<Restored>(()).is_none()
 }
 
-/// The leader's progress with the bucket, for the workers that wait for it. The default gate is
-/// always open.
+/// Makes workers wait with their external calls until the leader has uploaded the log entries that
+/// caused them to the backup bucket. The default gate is always open.
 #[derive(Default, Debug)]
 pub struct BucketGate {
-    /// Whether this node uses the bucket of the cluster's connection.
+    /// Whether this node uses the backup bucket that is configured for the whole cluster.
     is_enabled: bool,
     state: watch::Sender<State>,
     /// Wakes the uploader.
@@ -44,17 +44,19 @@ pub struct BucketGate {
 
 #[derive(Clone, Copy, Default, Debug)]
 struct State {
-    /// The revision that the latest round has uploaded, and until when that round counts.
+    /// The revision up to which the log was last uploaded, and until when that upload keeps allowing
+    /// external calls.
     covered: Option<(Revision, Instant)>,
-    /// Whether nothing waits, because the bucket is slow or fails.
+    /// Whether external calls go ahead without waiting, because the bucket is slow or failing.
     is_bypassed: bool,
 }
 
-/// The calls that this process has made without the bucket.
+/// The external calls that this process made without waiting for the backup bucket, because the bucket
+/// was slow or failing.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct UnprotectedCalls {
     pub(super) count: u64,
-    /// The log time of the latest one.
+    /// The log time of the latest call that did not wait for the bucket.
     pub(super) last_at: Option<Millis>,
 }
 
@@ -63,13 +65,14 @@ impl BucketGate {
         Self { is_enabled, ..Self::default() }
     }
 
-    /// Returns whether this node, as the leader, must keep the history in the bucket.
+    /// Returns whether this node must upload the log to the backup bucket while it is the leader.
     pub(super) fn applies(&self, rows: &ReadView) -> bool {
         self.is_enabled && keeps_history(rows)
     }
 
-    /// Returns whether a call may be made now whose cause was logged at the revision `cause`. If not,
-    /// asks for a round. A caller that goes ahead must report that with [`Self::enter`].
+    /// Returns whether an external call that was caused by the log entry `cause` may be made now. If no
+    /// recent upload covers that entry, wakes the uploader. A caller that goes ahead must report that
+    /// with [`Self::enter`].
     pub(crate) fn allows(&self, rows: &ReadView, cause: Revision) -> bool {
         if !self.lacks(rows, cause) {
             return true;
@@ -78,7 +81,8 @@ impl BucketGate {
         self.state.borrow().is_bypassed || armed(Bug::CallBeforeUpload)
     }
 
-    /// Notes that an allowed call is made at the log time `now`, and counts it if it is unprotected.
+    /// Records that an allowed external call is made at the log time `now`. Counts it as unprotected if
+    /// the gate is bypassed and no recent upload covers the log entry `cause`.
     pub(crate) fn enter(&self, rows: &ReadView, cause: Revision, now: Millis) {
         let is_bypassed = self.state.borrow().is_bypassed;
         if is_bypassed && self.lacks(rows, cause) {
@@ -88,8 +92,8 @@ impl BucketGate {
         }
     }
 
-    /// Waits until the gate allows a call, and enters it. Returns `false` if this node may no longer
-    /// act on the outside world.
+    /// Waits until the gate allows the external call caused by the log entry `cause`, and records the
+    /// call. Returns `false` if this node may no longer make external calls.
     pub(crate) async fn pass(&self, node: &Node, cause: Revision) -> bool {
         let try_to_enter = |rows: &ReadView| {
             let is_allowed = self.allows(rows, cause);
@@ -113,7 +117,8 @@ impl BucketGate {
         GateChanges(self.state.subscribe())
     }
 
-    /// Returns whether the bucket should have the revision `cause`, and no recent round has shown that.
+    /// Returns whether the log entry `cause` must be in the backup bucket, but no recent upload has
+    /// confirmed that it is.
     fn lacks(&self, rows: &ReadView, cause: Revision) -> bool {
         let covered = self.state.borrow().covered;
         if covered.is_some_and(|(revision, until)| cause <= revision && Instant::now() < until) {
@@ -126,12 +131,13 @@ impl BucketGate {
         *self.unprotected.lock()
     }
 
-    /// Waits until a call asks for a round.
+    /// Waits until an external call needs the log to be uploaded.
     pub(super) async fn is_wanted(&self) {
         self.wanted.notified().await;
     }
 
-    /// Records a finished round that has uploaded `revision`, and took this long.
+    /// Records that the log was uploaded and confirmed up to `revision`, which took `duration`. For a
+    /// short time, this allows the external calls caused by those entries.
     pub(super) fn cover(&self, revision: Revision, duration: Duration) {
         let until = Instant::now() + FRESH_TIME + 2 * duration.min(2 * FRESH_TIME);
         self.state.send_modify(|state| state.covered = Some((revision, until)));
@@ -142,7 +148,8 @@ impl BucketGate {
         self.state.send_modify(|state| state.is_bypassed = is_bypassed);
     }
 
-    /// Forgets the rounds of a leadership that has ended, and any request for another.
+    /// Resets the gate when a leadership ends: forgets the finished uploads, and any pending request for
+    /// another.
     pub(super) fn reset(&self) {
         self.state.send_replace(State::default());
         std::pin::pin!(self.wanted.notified()).enable();

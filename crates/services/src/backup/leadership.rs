@@ -1,5 +1,5 @@
-//! Runs the leader's work with the bucket for as long as a node leads, and closes the shop if the bucket
-//! shows that it is out of date.
+//! Runs the leader's uploads to the backup bucket for as long as a node leads, and closes the shop if
+//! the bucket shows that the node's data is out of date.
 
 use std::io;
 use std::time::Duration;
@@ -18,17 +18,17 @@ use super::uploader::Uploader;
 use super::watchdog::{STEP_TIME, Watchdog};
 use super::{BUCKET_FAILING, BackupError, Backups, upkeep};
 
-/// How often a node checks whether it has the job.
+/// How often a node checks whether it is the leader that must upload the log.
 const PERIOD: Duration = Duration::from_millis(50);
 /// The pause before a failed proposal is repeated.
 const RETRY_TIME: Duration = Duration::from_millis(200);
 /// How long a node that stops waits for its last upload.
 const FLUSH_TIME: Duration = Duration::from_secs(5);
-/// A node that stops hands its leadership over first, perhaps to a node that is stopping too. So it
-/// still uploads if it has led this recently.
+/// A stopping node still uploads the end of the log if it was the leader within this time. It hands over
+/// its leadership before it stops, and the successor may be stopping too.
 const HANDOVER_TIME: Duration = Duration::from_mins(1);
 
-/// What a node remembers of its latest leadership, for the last upload.
+/// What a node remembers of its latest term as leader, for the final log upload at shutdown.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Tenure {
     term: u64,
@@ -41,14 +41,15 @@ pub(super) struct Tenure {
 
 /// Why a leader must close the shop.
 enum Closing {
-    /// The conflict was there when the leadership began.
+    /// The bucket already conflicted with this node's data when its leadership began.
     Outdated(Conflict),
-    /// It has arisen since, so another process is using the bucket.
+    /// The bucket came into conflict with this node's data during its leadership, so another process is
+    /// writing to the bucket.
     Overtaken(Conflict),
 }
 
 impl Backups {
-    /// Keeps the history in the bucket whenever this node leads an open shop. Never returns.
+    /// Uploads the log to the backup bucket whenever this node leads an open shop. Never returns.
     pub(super) async fn keep_history(&self, node: &Node) {
         loop {
             if let Some(term) = self.term_on_duty(node) {
@@ -56,21 +57,23 @@ impl Backups {
             } else if let Some(term) = node.leading_term()
                 && self.is_bucket_configured()
             {
-                // This node ignores the shared bucket, so it has nothing to compare.
+                // This node does not use the cluster's shared bucket, so it may run timers and effects
+                // without first comparing its data with that bucket.
                 node.clear_leader(term);
             }
             node.pause(PERIOD, |_| false).await;
         }
     }
 
-    /// Returns the term in which this node leads, if it must keep the history in the bucket.
+    /// Returns the Raft term in which this node leads, if it must upload the log to the backup bucket.
     fn term_on_duty(&self, node: &Node) -> Option<u64> {
         let term = node.leading_term()?;
         let applies = node.read(|rows| self.gate.applies(rows)).unwrap_or(false);
         if applies && !node.is_in(Mode::Stale) { Some(term) } else { None }
     }
 
-    /// Works with the bucket until the leadership ends, the connection changes or the shop must close.
+    /// Uploads the log to the backup bucket until this node's leadership ends, the bucket's settings
+    /// change, or the shop must close.
     async fn lead(&self, node: &Node, term: u64) {
         let mut connections = self.connected.subscribe();
         let bucket =
@@ -98,8 +101,8 @@ impl Backups {
         if let Some(closing) = closing {
             self.close(node, &bucket, closing).await;
         } else if node.leading_term() == Some(term) {
-            // The connection has changed. A restore from this bucket must learn of that, or it would
-            // take the end of the log here for the end of the shop.
+            // The bucket's settings have changed. Upload that change to the old bucket, or a restore
+            // from it would mistake the end of its log for the shop's latest state.
             self.try_to_upload_rest(node, &bucket, STEP_TIME).await;
         }
     }
@@ -160,7 +163,8 @@ impl Backups {
         }
     }
 
-    /// Deletes the claim of a takeover that has failed, because the present writer waits for that.
+    /// Deletes this node's writer claim from the bucket after a failed takeover, because the leader that
+    /// has been uploading waits while that claim is pending.
     async fn retract_writer_claim(&self, node: &Node, bucket: &SharedBucket) {
         let tenure = *self.tenure.lock();
         if let Some(writer) = tenure.writer
@@ -171,15 +175,15 @@ impl Backups {
         }
     }
 
-    /// Returns whether a leader must claim to be the writer before it uploads.
+    /// Returns whether a leader must claim a fencing token in the bucket before it uploads the log.
     pub(super) fn fences_writers(&self, node: &Node) -> bool {
         node.level().has(Feature::BucketFencing)
             && self.options.upload_log
             && !armed(Bug::WriterUnfenced)
     }
 
-    /// Returns the token with which the leader of `term` displaces the writers in `listing`, or `None`
-    /// if the shop uses no tokens.
+    /// Returns a fencing token for the leader of `term` that is greater than all those in `listing`, or
+    /// `None` if the shop uses no fencing tokens.
     pub(super) fn next_writer(
         &self,
         node: &Node,
@@ -196,8 +200,8 @@ impl Backups {
         Some(Writer { number, id })
     }
 
-    /// Uploads the entries after the revision `uploaded` that are applied now, and advances it. Asks
-    /// for a backup if the node has purged some of them.
+    /// Uploads the applied log entries after the revision `uploaded`, and advances `uploaded`. Requests
+    /// a backup if the node has already purged some of those entries.
     pub(super) async fn upload_log(
         &self,
         node: &Node,
@@ -234,7 +238,8 @@ impl Backups {
         }
     }
 
-    /// Tries for up to `time` to upload what the bucket lacks, and logs a failure.
+    /// Tries for up to `time` to upload the log entries that the bucket lacks, and logs an error if that
+    /// fails.
     async fn try_to_upload_rest(&self, node: &Node, bucket: &SharedBucket, time: Duration) {
         if !self.options.upload_log || node.is_in(Mode::Stale) {
             return;
@@ -278,7 +283,8 @@ impl Backups {
     }
 }
 
-/// Returns a listing and its last revision, if the node's log continues from there.
+/// Lists the bucket, and returns the listing and its last revision if the bucket is behind this node and
+/// does not conflict with it.
 async fn list_if_behind(
     node: &Node,
     bucket: &SharedBucket,

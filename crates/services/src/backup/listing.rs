@@ -1,4 +1,5 @@
-//! Lists what a bucket has of a node's history, and compares the node with that.
+//! Lists the backup bucket's files for a node's incarnation of the cluster, and checks whether they show
+//! that the node's data is out of date.
 
 use std::time::Duration;
 
@@ -13,37 +14,44 @@ use super::claims::{ClaimState, Claims};
 use super::shared::SharedBucket;
 use super::shop_files::ListedBackup;
 
-/// How many of the newest files are compared with the node's log, until one gives an answer.
+/// How many of the bucket's newest log files are tried at most, to find one that can be compared with
+/// the node's log.
 const COMPARED_FILES_MAX: usize = 4;
-/// A bucket that is this many revisions ahead of a node need not be listed any further.
+/// Listing the bucket's log stops once it is this many revisions ahead of the node.
 const FAR_AHEAD: u64 = 1_000;
-/// How long a backup waits for the leader to upload the log that leads to it, and how often it looks.
+/// How long a backup waits for the leader to upload the log up to the backup's revision, and how often
+/// it checks.
 const LOG_WAIT_TIME: Duration = Duration::from_secs(12);
 const LOG_WAIT_PERIOD: Duration = Duration::from_millis(500);
 
 /// Why a node's data is not the current state of the shop.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Conflict {
-    /// Another history has claimed the bucket.
+    /// Another incarnation of the cluster, which a restore or recovery started, has taken over the
+    /// bucket.
     Superseded,
-    /// The bucket has changes of the same history that the node lacks. The text says which.
+    /// The bucket has changes from the node's own incarnation that the node lacks. Holds a description
+    /// of the difference.
     Diverged(String),
 }
 
-/// The claims, the newest backup and the end of the log.
+/// What the backup bucket holds for a node's incarnation: the claim files, the newest backup, and the
+/// last log files.
 pub(super) struct BucketListing {
     pub(super) claims: Claims,
-    /// The history of the node.
+    /// The node's incarnation, a number that changes with each restore or recovery of the cluster.
     incarnation: u32,
-    /// Whether a later history has backups, which counts only if nobody has claimed yet.
+    /// Whether the bucket has backups from a later incarnation. This matters only if no incarnation has
+    /// written a claim file yet.
     has_later_backups: bool,
-    /// The backup of the node's history with the highest revision.
+    /// The backup with the highest revision among those of the node's incarnation.
     pub(super) backup: Option<ListedBackup>,
     log: Vec<FileName>,
 }
 
 impl BucketListing {
-    /// Lists all three at once. The search for the end of the log begins at the revision `near`.
+    /// Lists the bucket's claim files, backups and log files concurrently. The search for the end of the
+    /// log begins at the revision `near`.
     pub(super) async fn take(
         bucket: &SharedBucket,
         node: &Node,
@@ -85,12 +93,14 @@ impl BucketListing {
         self.claims.state_of(self.incarnation)
     }
 
-    /// Returns the greatest writer that has claimed this history, or has uploaded to it.
+    /// Returns the greatest fencing token for this incarnation, among both the writer claims and the
+    /// uploaded log files.
     pub(super) fn writer(&self) -> Option<Writer> {
         self.claims.writer_of(self.incarnation).max(self.last_uploader())
     }
 
-    /// Returns whether the greatest writer has only claimed so far, and may still retract.
+    /// Returns whether the leader with the greatest fencing token has claimed it but uploaded nothing
+    /// yet, and so may still withdraw its claim.
     pub(super) fn is_writer_undecided(&self) -> bool {
         self.writer() > self.last_uploader()
     }
@@ -107,8 +117,8 @@ impl BucketListing {
         }
         let Some(end) = self.end() else { return Ok(None) };
         if end > node.applied().revision.get() {
-            // Linearize after listing the bucket, so that the node has applied everything that its
-            // own leaders uploaded.
+            // Catch up with the cluster after listing the bucket, so that the node has applied
+            // everything that its own leaders uploaded.
             let applied = node.linearize().await?.get();
             if end > applied {
                 return Ok(Some(Conflict::Diverged(format!(
@@ -134,7 +144,8 @@ impl BucketListing {
 }
 
 impl SharedBucket {
-    /// Returns why this bucket would close the shop of `node`, if it would.
+    /// Returns the conflict between this bucket and the data of `node` that would force the shop to
+    /// close, if there is one.
     pub(crate) async fn conflict(&self, node: &Node) -> Result<Option<Conflict>, BackupError> {
         BucketListing::of(self, node).await?.conflict(node).await
     }
@@ -142,9 +153,9 @@ impl SharedBucket {
     /// Returns whether a scheduled backup that reaches `revision` should be uploaded. Fails if the
     /// bucket has a later state of the shop, which the leader may not have noticed yet.
     ///
-    /// A backup must lie on the line of the log in the bucket, and that of a clone may not. So if
-    /// `awaits_log` is set, this waits for the leader's upload. There is none if nothing has changed
-    /// since the leader's start, and then the bucket needs no backup either.
+    /// A backup must match the log in the bucket, and a clone's backup may not. So if `awaits_log` is
+    /// set, this waits for the leader to upload the log up to `revision`. The leader uploads nothing if
+    /// nothing has changed since it started, and then the bucket needs no backup either.
     pub(super) async fn takes_backup(
         &self,
         node: &Node,

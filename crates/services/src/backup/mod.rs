@@ -68,7 +68,8 @@ const HOLD_PERIOD: Duration = Duration::from_secs(1);
 /// How long `doctor` waits to learn whether the bucket's key may read.
 const PROBE_TIME: Duration = Duration::from_secs(2);
 
-/// The condition of a leader whose rounds with the bucket fail, or are too slow.
+/// The name of the condition that a leader reports when its requests to the backup bucket fail, or are
+/// too slow.
 pub(crate) const BUCKET_FAILING: &str = "bucket_failing";
 
 /// The condition of a node whose latest attempt at a backup has failed.
@@ -91,11 +92,12 @@ pub struct BackupOptions {
     pub every: Duration,
     /// The most backups that are kept of each node.
     pub keep: u64,
-    /// Unless it is zero, older backups are thinned out, and deleted at this age or when space is short.
+    /// The age at which backups are deleted. If it is not zero, older backups are also thinned out, and
+    /// deleted early when disk space is short.
     pub retention: Duration,
     /// Bytes that a backup leaves free on its disk, which may be that of the node.
     pub reserve: u64,
-    /// Whether the leader uploads the log to the bucket of the cluster's connection.
+    /// Whether the leader uploads the log to the backup bucket that is configured for the whole cluster.
     pub upload_log: bool,
     /// How long the uploaded log is kept in the bucket.
     pub log_keep: Duration,
@@ -116,22 +118,23 @@ impl Default for BackupOptions {
     }
 }
 
-/// Makes the backups of one node, and keeps the history in the bucket while it leads.
+/// Makes one node's backups, and uploads the log to the backup bucket while that node is the leader.
 #[derive(Debug)]
 pub struct Backups {
     options: BackupOptions,
     /// The destination that the settings name.
     configured: Option<Store>,
-    /// The bucket of the cluster's connection, unless the settings name a bucket.
+    /// The backup bucket that is configured for the whole cluster. `None` if there is none, or if this
+    /// node's settings name their own bucket.
     connected: watch::Sender<Option<Arc<SharedBucket>>>,
     /// The progress of `configured` and of `connected`; `None` while a destination is unused.
     progress: Mutex<[Option<Progress>; 2]>,
     gate: Arc<BucketGate>,
-    /// The revision of which the shared bucket needs a backup at once, if any.
+    /// If the shared bucket needs a backup at once, the revision that the backup must reach.
     wanted_revision: Mutex<Option<u64>>,
     tenure: Mutex<Tenure>,
-    /// Whether this process should compare the shop with the history before it. From feature level 7
-    /// on, a row says that instead.
+    /// Whether this process still has to compare the restored shop with its history from before the
+    /// restore. From feature level 7 on, the replicated state records that instead.
     pub(crate) owes_comparison: AtomicBool,
 }
 
@@ -171,23 +174,24 @@ impl Backups {
         &self.gate
     }
 
-    /// Makes the refunds that no person asked for wait until the bucket has answered: see
-    /// [`release_refunds`]. Call this before the payment worker starts.
+    /// Holds back automatic refunds until the backup bucket has responded: see [`release_refunds`]. Call
+    /// this before the payment worker starts.
     pub(crate) fn hold_refunds(&self, node: &Node) {
         node.set_unconfirmed(!self.is_bucket_configured());
     }
 
-    /// Notes that the leader is about to write a claim that the reopening has not written. Below
-    /// feature level 7, only that shows that the reopening has not compared either.
+    /// Records that the leader is about to write the claim file that should have been written when the
+    /// restored shop was reopened. Below feature level 7, this is the only sign that the comparison with
+    /// the shop's earlier history was skipped too.
     fn note_late_claim(&self, node: &Node) {
         if !node.level().has(Feature::ReopeningProgress) {
             self.owes_comparison.store(true, Ordering::Relaxed);
         }
     }
 
-    /// Makes scheduled backups, and deletes those that the settings no longer keep. It serves both
-    /// the destination in this node's settings and the bucket that is stored in the cluster. A closed
-    /// shop leaves that bucket alone. Never returns.
+    /// Makes scheduled backups, and deletes those that the retention settings no longer keep. Does this
+    /// both for the destination in this node's settings and for the cluster's shared bucket, which is
+    /// left alone while the shop is closed. Never returns.
     pub async fn run(&self, node: &Node) {
         let unwanted = Mutex::default();
         let configured = self.run_schedule(node, 0, self.configured.clone(), &unwanted);
@@ -231,7 +235,7 @@ impl Backups {
         Box::pin(schedule.run(|it| report(Some(it.clone())))).await;
     }
 
-    /// Has this node upload a backup that reaches at least `revision`.
+    /// Requests that this node upload a backup that reaches at least `revision`.
     fn want_backup(&self, revision: u64) {
         let mut wanted = self.wanted_revision.lock();
         *wanted = (*wanted).max(Some(revision));
@@ -263,12 +267,13 @@ impl Backups {
         }
     }
 
-    /// Returns whether the settings name a bucket, which wins over the cluster's connection.
+    /// Returns whether this node's settings name a bucket, which overrides the one configured for the
+    /// whole cluster.
     pub(crate) const fn is_bucket_configured(&self) -> bool {
         matches!(self.configured, Some(Store::Bucket(_)))
     }
 
-    /// Returns the bucket of the cluster's connection, if this node uses it.
+    /// Returns the backup bucket that is configured for the whole cluster, if this node uses it.
     pub(crate) fn shared(&self) -> Option<Arc<SharedBucket>> {
         self.connected.borrow().clone()
     }
@@ -294,7 +299,8 @@ impl Backups {
         on_key.into_iter().chain(on_calls).collect()
     }
 
-    /// Recommends the permission to read if the bucket has said that its key lacks it.
+    /// Returns advice to grant read permission to the bucket's access key, if the bucket has refused a
+    /// read.
     async fn advice_on_key(&self) -> Option<String> {
         let bucket = self.shared()?.with_short_retries();
         let Ok(Ok(Some(false))) = timeout(PROBE_TIME, bucket.files().may_read()).await else {
@@ -326,7 +332,8 @@ impl Backups {
         is_local && !self.options.retention.is_zero() && self.bucket().is_none()
     }
 
-    /// Registers the metrics of overdue backups and of unprotected calls.
+    /// Registers the metrics of overdue backups, and of external calls that went ahead without waiting
+    /// for the bucket.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let all = self.progress.lock();
         let overdue = all.iter().flatten().map(|it| it.due_at.elapsed()).max().unwrap_or_default();

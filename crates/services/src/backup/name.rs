@@ -12,7 +12,8 @@ use firstcome_domain::Millis;
 /// One backup of a node. Sorts oldest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct BackupId {
-    /// The history that it belongs to.
+    /// The incarnation of the cluster that the backup belongs to. Each restore or recovery starts a new
+    /// one.
     pub incarnation: u32,
     /// The log time at which it was made.
     pub time: Millis,

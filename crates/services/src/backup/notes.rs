@@ -1,5 +1,6 @@
-//! What the nodes tell each other about the bucket: that it has answered, and that calls went ahead
-//! without it. A node passes these on beside its settings, and forgets them when it stops.
+//! The notes that nodes exchange about the backup bucket: that it has responded, and when an external
+//! call went ahead without waiting for it. A node publishes these along with its settings, and forgets
+//! them when it stops.
 
 use std::time::Duration;
 
@@ -9,23 +10,26 @@ use tokio::time::sleep;
 
 use super::gate::BucketGate;
 
-/// The name of the note that refunds need not wait for the bucket.
+/// The name of the note which says that the backup bucket has responded, so that automatic refunds may
+/// go out.
 const ANSWERED: &str = "bucket_has_answered";
-/// The name of the note with the time of a node's latest unprotected call.
+/// The name of the note that holds the time of a node's latest external call that did not wait for the
+/// bucket.
 const UNPROTECTED_AT: &str = "bucket_bypassed_at";
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// Lets all refunds go out, here and then on the peers, until the whole shop is stopped.
+/// Lets all refunds go out, on this node and then on its peers, until the whole shop is stopped.
 ///
-/// Until the bucket has answered, the refunds that no person asked for wait. The shop may be one that
-/// was given up for lost, and an order that has expired here may then have been shipped elsewhere.
+/// Automatic refunds are held until the backup bucket has responded. These hosts may have been given up
+/// as lost and the shop restored elsewhere, and an order that has expired here may have been shipped
+/// there.
 pub fn release_refunds(node: &Node) {
     node.set_unconfirmed(false);
     node.describe_setting(ANSWERED, Some("yes".to_owned()));
 }
 
-/// Publishes this node's notes, and stops holding refunds once a peer has stopped. That carries the fact
-/// across rolling restarts. Never returns.
+/// Publishes this node's notes about the bucket, and releases its held refunds once any peer reports
+/// that the bucket has responded. That carries the release across rolling restarts. Never returns.
 pub(super) async fn exchange(node: &Node, gate: &BucketGate) {
     loop {
         publish(node, gate);

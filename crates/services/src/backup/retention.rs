@@ -17,7 +17,8 @@ const DAY_MS: i64 = 24 * 3_600_000;
 pub(super) struct Policy {
     /// The most backups that are left.
     pub(super) keep: u64,
-    /// Backups from before this time are deleted, and later ones thinned out; `None` for neither.
+    /// Backups from before this time are deleted, and later ones are thinned out. If `None`, only their
+    /// number is limited.
     pub(super) expired_before: Option<Millis>,
 }
 

@@ -21,7 +21,8 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// How long a node that starts waits for the list of its earlier backups, before it makes a new one.
 const FIRST_LIST_TIME: Duration = Duration::from_secs(10);
 
-/// The longest pause after a failure, while the log in the bucket is useless without a new backup.
+/// The longest pause before a failed backup is retried, if the log in the bucket cannot be restored
+/// without a new backup.
 const WANTED_RETRY_TIME: Duration = Duration::from_secs(20);
 
 /// How the backups of one destination are doing.
@@ -29,13 +30,14 @@ const WANTED_RETRY_TIME: Duration = Duration::from_secs(20);
 pub(super) struct Progress {
     /// The log time of the newest backup.
     pub(super) made_at: Option<Millis>,
-    /// The log time at which two backups will have been missed.
+    /// The log time at which backups count as stale, because two scheduled ones will have been missed by
+    /// then.
     pub(super) stale_at: Millis,
     /// When the next backup is due, by the monotonic clock, because log time may stand still.
     pub(super) due_at: Instant,
     /// Why the latest attempt has failed.
     pub(super) failure: Option<String>,
-    /// Whether it has failed because the backup was not intact.
+    /// Whether the latest attempt failed because the backup was damaged.
     pub(super) is_damaged: bool,
     /// Whether the destination is on another machine.
     pub(super) is_remote: bool,
@@ -45,7 +47,8 @@ pub(super) struct Schedule<'a> {
     pub(super) node: &'a Node,
     pub(super) store: &'a Store,
     pub(super) options: &'a BackupOptions,
-    /// The revision of which the destination needs a backup at once, if any. Saving one clears it.
+    /// If the destination needs a backup at once, the revision that the backup must reach. Saving such a
+    /// backup clears it.
     pub(super) wanted_revision: &'a Mutex<Option<u64>>,
 }
 
@@ -70,8 +73,9 @@ impl Schedule<'_> {
             report(&progress);
             // Without a leader nothing changes, and saving the same state again would make it look new.
             let is_saved = !node.may(Activity::Serve) && saved_time == Some(node.applied().now);
-            // A node that has lost its files may hold the last copy, and after a gap in the log archive
-            // no earlier backup leads to the present. Neither waits for its turn.
+            // Back up at once, ahead of the schedule, if this node has lost its files, because it may
+            // hold the last copy. Do the same after a gap in the log archive, because no earlier backup
+            // can be replayed across the gap.
             let gaps = node.archive_gaps();
             let is_wanted = wanted_revision.lock().is_some();
             let is_due = self.is_due(&progress)

@@ -1,4 +1,5 @@
-//! The bucket of the cluster's connection, which all nodes share, and perhaps other shops too.
+//! The backup bucket that is configured for the whole cluster. All nodes share it, and other shops may
+//! use it too.
 
 use std::sync::Arc;
 
@@ -19,21 +20,23 @@ use super::new_backup::NewBackup;
 use super::shop_files::{Contents, ShopFiles};
 use crate::outbound::check::Invalid;
 
-/// How often a backup is read back: once a day.
+/// How often an uploaded backup is downloaded again to verify it: once a day.
 const READ_BACK_INTERVAL_MS: i64 = 24 * 3_600_000;
 
-/// The bucket, with the keys that authenticate its claims.
+/// The cluster's shared backup bucket, with the keys that sign and verify its claim files.
 #[derive(Clone)]
 pub(crate) struct SharedBucket {
     pub(crate) bucket: Bucket,
     /// The id under which this shop stores its objects.
     shop: String,
-    /// See [`BucketLogin::has_only_new_names`].
+    /// Whether all of this shop's backups in the bucket have the cluster's id in their names. See
+    /// [`BucketLogin::has_only_new_names`].
     has_only_new_names: bool,
-    /// See [`BucketLogin::left`].
+    /// The previous bucket, if the shop moved away from it while it was closed after a restore. See
+    /// [`BucketLogin::left`].
     left: Option<Arc<Self>>,
     keys: Arc<Keys>,
-    /// When this node last read a backup back.
+    /// When this node last downloaded a backup to verify it.
     read_back_at: Arc<Mutex<Option<Millis>>>,
 }
 
@@ -44,7 +47,8 @@ impl std::fmt::Debug for SharedBucket {
 }
 
 impl SharedBucket {
-    /// Fails if the settings are malformed. It does not contact the bucket.
+    /// Creates a client for the cluster's shared bucket, without contacting it. Fails if the settings
+    /// are malformed.
     pub(crate) fn new(login: &BucketLogin, node: &Node, keys: Arc<Keys>) -> Result<Self, Invalid> {
         let left = match &login.left {
             Some((incarnation, left)) if *incarnation == node.incarnation() => {
@@ -71,7 +75,8 @@ impl SharedBucket {
         self.left.as_deref()
     }
 
-    /// See [`Bucket::with_short_retries`].
+    /// Returns a handle of the same bucket that retries quickly and gives up within seconds. See
+    /// [`Bucket::with_short_retries`].
     pub(crate) fn with_short_retries(&self) -> Self {
         Self { bucket: self.bucket.with_short_retries(), ..self.clone() }
     }
@@ -90,7 +95,8 @@ impl SharedBucket {
         Ok(self.files().claims(Some(&self.ring()?.own.fairness)).await?)
     }
 
-    /// Writes the claim that follows `claims`, for the history of `node`.
+    /// Writes a claim file that outranks all of `claims`, which makes the incarnation of `node` the
+    /// current one.
     pub(crate) async fn claim_history(
         &self,
         node: &Node,
@@ -101,8 +107,9 @@ impl SharedBucket {
         Ok(self.files().put_claim(&name).await?)
     }
 
-    /// Deletes the claims and the backups of the history of `node`, which has never opened. Either
-    /// could close an old host, or mislead the next restore.
+    /// Deletes the claim files and backups of the incarnation of `node`, a restored shop that has never
+    /// opened. Either could make a host from before the restore close its shop, or mislead the next
+    /// restore.
     pub(crate) async fn retract_history_claim(&self, node: &Node) -> Result<(), BackupError> {
         let own = node.incarnation();
         let files = self.files();
@@ -143,9 +150,9 @@ impl SharedBucket {
         Ok(self.bucket.remove(&name).await?)
     }
 
-    /// Lists this shop's backups, each with its whole name and its short one. A name without a
-    /// cluster's id counts only if it begins with `prefix`, this shop has used such names here, and it
-    /// is younger than the shop.
+    /// Lists this shop's backups, each with its full object name and its short file name. A backup whose
+    /// name lacks a cluster id counts only if the name begins with `prefix`, this shop has used such
+    /// names in this bucket, and the backup is newer than the shop.
     pub(super) async fn names(
         &self,
         node: &Node,
@@ -169,7 +176,8 @@ impl SharedBucket {
         Ok(names)
     }
 
-    /// Uploads a backup. Once a day, it also reads it back, and deletes it if it has changed.
+    /// Uploads a backup. Once a day, also downloads it again, and deletes it if it differs from what was
+    /// sent.
     pub(crate) async fn put(&self, node: &Node, backup: NewBackup) -> Result<(), BackupError> {
         let short_name = backup.id.name(node.name());
         let name = if node.level().has(Feature::BucketHistory) {

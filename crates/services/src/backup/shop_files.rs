@@ -19,11 +19,11 @@ use super::BucketError;
 use super::bucket::{Bucket, Listing};
 use super::name::BackupId;
 
-/// What the id of a copy begins with.
+/// The prefix of the id under which a rehearsal copy of a shop stores its files.
 pub const COPY_PREFIX: &str = "copy-";
 
-/// How far before a revision the file that holds it is searched, in widening steps. The last step is
-/// more entries than a file can have.
+/// How many revisions to go back, in widening steps, when searching for the log file that holds a given
+/// revision. The last step is more entries than a file can have.
 const SEARCH_DISTANCES: [u64; 3] = [64, 4096, 1 << 20];
 
 /// What was found at the top level of a bucket's folder.
@@ -36,7 +36,7 @@ pub struct Contents {
 }
 
 impl Contents {
-    /// Lists them.
+    /// Lists the shops and the unlabeled backups at the top level of the bucket's folder.
     pub async fn list(bucket: &Bucket) -> Result<Self, BucketError> {
         let mut all = Self::default();
         for name in bucket.list_until("", Listing::Folders, |_| false).await? {
@@ -81,7 +81,7 @@ impl ShopFiles<'_> {
         format!("{}.backups/{revision:020}.{short_name}", self.shop)
     }
 
-    /// Lists the backups of all histories.
+    /// Lists the shop's backups from all incarnations of the cluster.
     pub async fn backups(self) -> Result<Vec<ListedBackup>, BucketError> {
         let folder = format!("{}.backups/", self.shop);
         let parse = |name: String| {
@@ -98,7 +98,7 @@ impl ShopFiles<'_> {
         format!("{}{file}", self.log_folder(incarnation))
     }
 
-    /// Lists the histories that have a log.
+    /// Lists the incarnations of the cluster that have log files in the bucket.
     pub async fn logged_histories(self) -> Result<BTreeSet<u32>, BucketError> {
         let prefix = format!("{}.", self.shop);
         let parse = |name: &String| name.strip_prefix(&prefix)?.split_once(".log/")?.0.parse().ok();
@@ -106,8 +106,8 @@ impl ShopFiles<'_> {
         Ok(folders.iter().filter_map(parse).collect())
     }
 
-    /// Lists the files of a history's log that have revisions after `revision`, and a few before them.
-    /// Leaves out the files that were fenced.
+    /// Lists the log files of `incarnation` that have revisions after `revision`, and a few earlier
+    /// ones. Leaves out files that were superseded by a leader with a greater fencing token.
     pub async fn log_from(
         self,
         incarnation: u32,
@@ -116,7 +116,8 @@ impl ShopFiles<'_> {
         self.log_between(incarnation, revision, u64::MAX).await
     }
 
-    /// Works like [`Self::log_from`], but may end with any file that begins after `limit`.
+    /// Lists the log files of `incarnation` from about `revision` on, like [`Self::log_from`], but may
+    /// stop at any file that begins after `limit`.
     pub(super) async fn log_between(
         self,
         incarnation: u32,
@@ -139,7 +140,7 @@ impl ShopFiles<'_> {
         Ok(files)
     }
 
-    /// Lists files of a history's log, the oldest first, at least until one satisfies `is_far_enough`.
+    /// Lists the log files of `incarnation`, oldest first, at least until one satisfies `is_far_enough`.
     pub(super) async fn log_until(
         self,
         incarnation: u32,

@@ -18,7 +18,7 @@ pub(super) enum Store {
     Directory(Directory),
     /// The bucket in this node's settings.
     Bucket(Arc<Bucket>),
-    /// The bucket of the cluster's connection.
+    /// The backup bucket that is configured for the whole cluster.
     Shared(Arc<SharedBucket>),
 }
 

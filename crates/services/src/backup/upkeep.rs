@@ -1,5 +1,6 @@
-//! The leader's hourly pass over the bucket: it looks for gaps in the log, and deletes what has expired.
-//! These lists can be long, so they run beside the rounds, and no call waits for them.
+//! The leader's hourly maintenance of the backup bucket: it looks for gaps in the log, and deletes what
+//! has expired. These listings can be long, so they run concurrently with the log uploads, and no
+//! external call waits for them.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -20,7 +21,8 @@ const INTERVAL_MAX: Duration = Duration::from_hours(1);
 /// The longest time until a failed pass is repeated.
 const RETRY_TIME: Duration = Duration::from_mins(1);
 
-/// Makes a pass now, and then regularly.
+/// Checks the bucket's log for gaps and deletes its expired files, now and then at regular intervals.
+/// Never returns.
 pub(super) async fn run(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Infallible {
     let interval = backups.options.log_keep.min(INTERVAL_MAX);
     loop {
@@ -54,7 +56,8 @@ async fn pass(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Result<(
 
     let limit = node.log_time().plus(-millis(backups.options.log_keep));
     expire_log(backups, bucket, (own, saved), limit).await?;
-    // Each leadership leaves a claim behind, and every round lists them all.
+    // Delete old writer claims: each leadership leaves one behind, and all of them are listed after
+    // every upload.
     if let Some(writer) = log.iter().filter_map(|file| file.writer).max() {
         for (incarnation, earlier) in bucket.claims().await?.writers {
             if (incarnation, earlier) < (own, writer) {
@@ -65,9 +68,9 @@ async fn pass(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Result<(
     Ok(())
 }
 
-/// Deletes the log files of all histories from before `limit`. `saved` is the revision of the newest
-/// backup of the history `own`. That backup needs the files after it, so those stay, and another backup
-/// is asked for.
+/// Deletes the log files of all incarnations that are older than `limit`. `saved` is the revision of the
+/// newest backup of the incarnation `own`. That backup needs the files after it, so those are kept, and
+/// a new backup is requested.
 async fn expire_log(
     backups: &Backups,
     bucket: &SharedBucket,

@@ -24,17 +24,21 @@ use super::{BackupError, Backups, notes};
 
 /// How often the leader checks whether the log has grown.
 const PERIOD: Duration = Duration::from_millis(50);
-/// The least time between the starts of two rounds, if a call waits for the second.
+/// The minimum time from the start of one log upload to the start of the next, if an external call is
+/// waiting for it.
 const WANTED_INTERVAL: Duration = Duration::from_millis(100);
-/// The least time between the starts of two rounds, if the log has grown but no call is waiting.
+/// The minimum time from the start of one log upload to the start of the next, if the log has grown but
+/// no external call is waiting.
 const CHANGE_INTERVAL: Duration = Duration::from_secs(1);
-/// How often an idle shop lists the claims, to learn that it was replaced. Stores charge for each list.
+/// How often an idle shop lists the bucket's claim files, to learn whether another shop has replaced it.
+/// Storage providers charge for each listing.
 const IDLE_INTERVAL: Duration = Duration::from_mins(2);
-/// How long a greater writer may take from its claim until its first file. Then it counts as dead.
+/// How long a rival leader with a greater fencing token may take from claiming it to uploading its first
+/// file. After that, the rival is considered dead.
 const RIVAL_TIME: Duration = STEP_TIME.saturating_mul(3);
 
-/// The rounds of one leadership with one bucket. Its methods fail only if the shop must close, and
-/// retry everything else.
+/// Uploads the log to one bucket during one leadership. Its methods fail only if the shop must close,
+/// and retry all other errors.
 pub(super) struct Uploader<'a> {
     pub(super) backups: &'a Backups,
     pub(super) node: &'a Node,
@@ -43,17 +47,19 @@ pub(super) struct Uploader<'a> {
     pub(super) term: u64,
 }
 
-/// The upload state of a leader since its takeover.
+/// A leader's upload progress since it took over as the bucket's log writer.
 struct Position {
     /// Its fencing token; `None` if the shop uses none.
     writer: Option<Writer>,
     /// The last revision that needs no upload.
     uploaded: u64,
-    /// The last revision that was uploaded before a list showed this leader to be the writer.
+    /// The last uploaded revision for which a later listing of the bucket confirmed that this leader was
+    /// still the log writer.
     confirmed: u64,
-    /// Whether the bucket had a backup of this history at the takeover.
+    /// Whether the bucket had a backup of this incarnation when this leader took over the uploads.
     had_backup: bool,
-    /// Whether a round since then has seen or written the claim of this history.
+    /// Whether this leader has seen or written its incarnation's claim file since it took over the
+    /// uploads.
     has_seen_claim: bool,
 }
 
@@ -112,7 +118,8 @@ impl Uploader<'_> {
         }
     }
 
-    /// Waits until an occasional list of the claims fails, or differs from `known`.
+    /// Lists the bucket's claim files occasionally, and returns once that fails or they differ from
+    /// `known`.
     async fn claims_change(&self, known: &Claims) {
         loop {
             sleep(IDLE_INTERVAL).await;
@@ -122,8 +129,9 @@ impl Uploader<'_> {
         }
     }
 
-    /// Becomes the greatest writer, and returns where the upload continues. `confirmed` is that of the
-    /// position which this leader has just lost, if any.
+    /// Takes over as the bucket's log writer by claiming the greatest fencing token, and returns where
+    /// uploading continues. If this leader has just lost that role, `confirmed` is the last revision
+    /// that it had confirmed as uploaded.
     async fn take_over(
         &self,
         mut listing: BucketListing,
@@ -140,7 +148,8 @@ impl Uploader<'_> {
                 break writer;
             }
         };
-        // Unconfirmed files are uploaded again, because a late file of the rival would fence them.
+        // Upload the unconfirmed revisions again, because a late upload by the rival leader would
+        // invalidate the files that hold them.
         let uploaded = listing.end().map_or_else(|| self.applied(), |end| end.min(confirmed));
         let had_backup = listing.backup.is_some();
         if !had_backup {
@@ -161,8 +170,9 @@ impl Uploader<'_> {
         Ok(())
     }
 
-    /// Lists the bucket until no writer that is greater than `own` is undecided. Such a rival retracts
-    /// if it finds files that it lacks, and otherwise uploads one. Calls keep waiting meanwhile.
+    /// Lists the bucket repeatedly while a rival leader has claimed a fencing token greater than `own`
+    /// but uploaded nothing. Such a rival withdraws its claim if the bucket has log files that it lacks,
+    /// and otherwise uploads a file. External calls keep waiting meanwhile.
     async fn await_rival(&self, own: Option<Writer>, near: u64) -> Result<BucketListing, Conflict> {
         let deadline = Instant::now() + RIVAL_TIME;
         loop {
@@ -177,7 +187,8 @@ impl Uploader<'_> {
         }
     }
 
-    /// Runs rounds for as long as the claims fit `position`.
+    /// Repeatedly uploads the new log entries and then checks the bucket's claim files. Returns once
+    /// those show that this leader must take over again.
     async fn run_rounds(&self, position: &mut Position) -> Result<(), Conflict> {
         loop {
             let began = Instant::now();
@@ -197,7 +208,8 @@ impl Uploader<'_> {
             }
             position.confirmed = position.uploaded;
 
-            // A claim must not point to a history that cannot be restored.
+            // Claim the bucket for this incarnation only once it has a backup there, so that a claim
+            // never points to data that cannot be restored.
             let wanted_backup = *self.backups.wanted_revision.lock();
             if state == ClaimState::Current {
                 position.has_seen_claim = true;
@@ -220,8 +232,9 @@ impl Uploader<'_> {
         }
     }
 
-    /// Returns whether the leader may keep its position. It must take over anew if there is a greater
-    /// writer, if the history's claim was deleted, and when the feature level begins to require a writer.
+    /// Returns whether this leader may keep uploading. It must take over again if another leader has a
+    /// greater fencing token, if its incarnation's claim file was deleted, or if the feature level now
+    /// requires a token.
     fn may_go_on(&self, claims: &Claims, position: &Position) -> bool {
         let own = self.node.incarnation();
         if position.has_seen_claim && claims.state_of(own) == ClaimState::Unclaimed {
@@ -239,13 +252,15 @@ impl Uploader<'_> {
             .await
     }
 
-    /// Waits until a call asks for a round, the log has grown beyond `covered`, or the claims are due
-    /// to be listed again. The latest round started at `began`, and saw the backup `wanted` missing.
+    /// Waits until an external call needs an upload, the log has grown beyond `covered`, or the claim
+    /// files are due to be listed again. `began` is when the latest upload started, and `wanted` is the
+    /// revision of the backup that was outstanding then.
     async fn wait_for_work(&self, began: Instant, covered: Revision, wanted: Option<u64>) {
         let backups = self.backups;
         let grown = async {
             sleep_until(began + CHANGE_INTERVAL).await;
-            // The first claim waits for the first backup, so a finished backup is work too.
+            // An incarnation's first claim file is written only after its first backup, so wake up when
+            // a backup finishes too.
             let has_work = || {
                 *backups.wanted_revision.lock() != wanted
                     || (backups.options.upload_log && self.node.applied().revision > covered)
@@ -261,8 +276,9 @@ impl Uploader<'_> {
         }
     }
 
-    /// Lists the bucket as a round of its own. If that was slow, lists it again until it is quick or
-    /// there is work, because only a quick round makes calls wait for the bucket again.
+    /// Lists the bucket, and repeats that while the listing is slow and there is nothing to upload.
+    /// After a slow response, external calls bypass the bucket, and only a quick one makes them wait for
+    /// it again.
     async fn list_until_quick(&self, mut near: u64) -> Result<BucketListing, Conflict> {
         loop {
             self.watchdog.begin_step();

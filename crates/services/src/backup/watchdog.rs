@@ -1,4 +1,5 @@
-//! Opens the gate when the bucket is slow or fails, and raises the alarm when that lasts.
+//! Lets external calls go ahead without waiting for the backup bucket when it is slow or failing, and
+//! raises an alarm if that lasts.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -11,7 +12,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::BUCKET_FAILING;
 use super::gate::BucketGate;
 
-/// If one step with the bucket takes longer than this, calls stop waiting for it.
+/// If one operation on the backup bucket takes longer than this, external calls stop waiting for the
+/// bucket.
 pub(super) const STEP_TIME: Duration = Duration::from_secs(3);
 /// How long the bucket must have been slow or failing before that raises an alarm.
 const ALARM_TIME: Duration = Duration::from_secs(15);
@@ -21,7 +23,7 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 /// How often the alarm's text is brought up to date.
 const ALARM_PERIOD: Duration = Duration::from_secs(1);
 
-/// Watches the steps of one leadership.
+/// Times a leader's operations on the backup bucket, to detect when the bucket is slow or failing.
 pub(super) struct Watchdog<'a> {
     node: &'a Node,
     gate: &'a BucketGate,
@@ -35,9 +37,11 @@ pub(super) struct Watchdog<'a> {
 
 #[derive(Default)]
 struct Trouble {
-    /// When the first overdue step since the last good round began.
+    /// When the bucket's trouble began: the start of the first overdue operation since everything last
+    /// finished in time.
     since: Option<Instant>,
-    /// Whether a step of the running round was overdue.
+    /// Whether any operation was overdue in the current round of uploading the log and listing the claim
+    /// files.
     is_round_slow: bool,
     /// Why the latest attempt has failed.
     error: Option<String>,
@@ -73,8 +77,8 @@ impl<'a> Watchdog<'a> {
         sleep(pause).await;
     }
 
-    /// Stops the clock after a successful round, and returns whether all its steps were in time. If so,
-    /// calls wait for the bucket again, and the alarm ends.
+    /// Stops the timer after a successful round of bucket operations, and returns whether all of them
+    /// finished in time. If so, external calls wait for the bucket again, and the alarm ends.
     pub(super) fn end_round(&self) -> bool {
         self.step_began.send_replace(None);
         let mut trouble = self.trouble.lock();

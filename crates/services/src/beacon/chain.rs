@@ -1,7 +1,7 @@
-//! The chain of a beacon, and the check of its rounds.
+//! The parameters of a drand randomness beacon, and the verification of its rounds.
 //!
-//! The scheme is drand's `bls-unchained-g1-rfc9380`: a key in G2 of BLS12-381 signs the SHA-256 of
-//! the round's number, and the signature is in G1.
+//! The scheme is drand's `bls-unchained-g1-rfc9380`: a key in G2 of BLS12-381 signs the SHA-256 of the
+//! round's number, and the signature is in G1.
 
 use blst::BLST_ERROR;
 use blst::min_sig::{PublicKey, Signature};

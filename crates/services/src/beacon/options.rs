@@ -16,7 +16,8 @@ const PUBLIC_RELAYS: [&str; 4] =
     ["api.drand.sh", "api2.drand.sh", "api3.drand.sh", "drand.cloudflare.com"];
 /// The most relays that can be configured. All of them are queried at once.
 const RELAYS_MAX: usize = 16;
-/// Bounded, because a draw may have to wait for a whole period.
+/// The longest allowed time between two beacon rounds. It is limited because a draw may have to wait
+/// that long for its randomness.
 const PERIOD_MAX: Duration = Duration::from_hours(1);
 /// The year 2100. A larger value was probably given in milliseconds.
 const GENESIS_TIME_MAX: u64 = 4_102_444_800;

@@ -12,7 +12,7 @@ use crate::outbound::{ConnectError, Connection, WebUrl};
 
 /// The timeout of the whole exchange. A relay may hold the request until the round is published.
 const REQUEST_TIME: Duration = Duration::from_secs(5);
-/// A round has about 200 bytes.
+/// The size limit of a relay's response. A beacon round takes about 200 bytes.
 const BODY_BYTES_MAX: usize = 4 << 10;
 
 /// Why a relay gave no round.
@@ -50,7 +50,8 @@ pub(super) async fn fetch(
 }
 
 async fn exchange(url: &WebUrl, tls: Option<&TlsConnector>) -> Result<Vec<u8>, RelayError> {
-    // Only the operator names relays, and may have one in a private network.
+    // Allow private addresses: only the operator configures relays, and may run one in a private
+    // network.
     let mut connection = Connection::open(url, tls, |_| true).await?;
     let response = connection.send(url, Request::new(Full::default())).await?;
     if response.status() != StatusCode::OK {

@@ -131,8 +131,8 @@ pub(super) fn server_config(
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
     } else {
-        // Stateless session tickets, because the default session cache is far too small for a
-        // crowd. A browser needs one, for its one connection.
+        // Use stateless session tickets, because the default session cache is far too small for a crowd.
+        // One ticket is enough for a browser, which opens one connection.
         config.ticketer = aws_lc_rs::Ticketer::new()
             .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
         config.send_tls13_tickets = 1;
@@ -290,7 +290,8 @@ pub fn certificate_validity(certificate: &[u8]) -> Option<RangeInclusive<Millis>
         });
         Some(Millis::new(at.ok()?.unix_timestamp() * 1000))
     };
-    // Version 1 lacks the first field, so the position varies. No other field is a pair of times.
+    // Search for the validity field, because its position varies: X.509 version 1 omits the version
+    // field. No other field is a pair of times.
     fields(fields(certificate)?.first()?)?.iter().find_map(|field| {
         let pair = fields(field)?;
         Some(time(pair.first()?)?..=time(pair.last()?)?)

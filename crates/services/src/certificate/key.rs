@@ -4,8 +4,8 @@ use rcgen::{CertificateParams, DistinguishedName, KeyPair, PKCS_ECDSA_P256_SHA25
 
 /// Generates an ECDSA key on the curve P-256.
 ///
-/// A node signs with it in every full TLS handshake, which is a large part of the cost of an opening. The
-/// libraries default to P-384, whose signatures take several times as long.
+/// A node signs with it in every full TLS handshake, which is a large part of the load when a sale
+/// opens. The libraries default to P-384, whose signatures take several times as long.
 pub fn new_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
 }
@@ -14,7 +14,8 @@ pub fn new_key() -> Result<KeyPair, rcgen::Error> {
 pub(crate) fn signing_request(name: &str) -> Result<(KeyPair, Vec<u8>), rcgen::Error> {
     let key = new_key()?;
     let mut params = CertificateParams::new([name.to_owned()])?;
-    // An authority would take the library's placeholder for a second name.
+    // Clear the library's placeholder subject, which a certificate authority would treat as a second DNS
+    // name.
     params.distinguished_name = DistinguishedName::new();
     let request = params.serialize_request(&key)?.der().to_vec();
     Ok((key, request))

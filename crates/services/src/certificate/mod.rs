@@ -28,7 +28,8 @@ pub use self::files::{TlsFiles, certificate_validity};
 pub use self::key::new_key;
 pub(crate) use self::key::signing_request;
 
-/// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
+/// A DNS name in the REST API certificate that all nodes share, so that a proxy can verify every node
+/// against the same name.
 pub const API_NAME: &str = "api.firstcome.internal";
 
 /// How often a node checks whether its files have changed.
@@ -172,8 +173,8 @@ impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
         let mut report = self.report.lock().clone();
         report.certificates.extend(self.issued.read().iter().flat_map(|it| it.infos.clone()));
-        // Reported only for the shared certificate: any other may be meant for the shop's name
-        // alone.
+        // Report an uncovered host only for the certificate that all nodes share. Any other certificate
+        // may deliberately cover only the shop's domain name.
         if let Some((host, true)) = self.missing_host() {
             report.errors.push(missing_host_message(host, true));
         }

@@ -25,7 +25,8 @@ impl Connections {
         set(&mut login.key_id, change.key_id.as_deref());
         set(&mut login.secret, change.secret_key.as_ref().map(AsRef::as_ref));
 
-        // When moving back to the previous bucket, forget its old login: the new key replaces it.
+        // When moving back to the previous bucket, drop its remembered credentials: the new access key
+        // replaces them.
         login.left.take_if(|(_, left)| left.has_url(&login.url));
 
         let level = self.node.level();
@@ -68,8 +69,8 @@ impl Connections {
         Ok((login, warnings))
     }
 
-    /// Remembers the bucket that a restored shop moves away from before its reopening, because the old
-    /// hosts have used that one. Forgets it once the shop is open.
+    /// Remembers the previous bucket if a restored shop switches buckets before it reopens, because the
+    /// hosts from before the restore used that one. Forgets it once the shop is open.
     fn keep_old_bucket(
         &self,
         mut login: BucketLogin,

@@ -21,7 +21,7 @@ use crate::payment::connection::{
     Account, ProviderKeys, find_orders, is_open, is_refundable, reference,
 };
 
-/// The most bytes of a field other than the authorities.
+/// The maximum length of each settings field, except the CA certificates.
 const FIELD_BYTES_MAX: usize = 1024;
 const CA_BYTES_MAX: usize = 32 * 1024;
 const OWN_ACCOUNT_FOR_COPY: &str = "this is a copy for a rehearsal. If these are the real shop's keys, it can \
@@ -34,7 +34,8 @@ pub enum ChangeError {
     Invalid(Invalid),
     /// The service did not pass its test.
     Failed(TestFailure),
-    /// The new key does not find the newest payment.
+    /// The new provider key cannot find the shop's newest payment, so it seems to belong to another
+    /// account.
     OtherAccount(PaymentId),
     /// Payments still need the provider. Holds their count and the newest one.
     PaymentsOpen(usize, PaymentId),

@@ -210,7 +210,7 @@ impl Connections {
         if !self.providers.can_test_webhook(&self.node, provider) {
             return None;
         }
-        // The event may reach any node, so the others need time to follow the change.
+        // The test webhook may reach any node, so give the other nodes time to load the new settings.
         tokio::time::sleep(4 * PERIOD).await;
         self.test(service).await.ok()
     }

@@ -82,7 +82,8 @@ pub struct Issuers {
     client: Option<HttpsClient>,
 }
 
-/// The issuer of users that a shop's own server names, when no issuer is configured.
+/// The issuer name used for external users that the seller's own server identifies, when no token issuer
+/// is configured.
 const OWN_ISSUER: &str = "self";
 
 /// One issuer and its current keys.

@@ -7,7 +7,7 @@ use jsonwebtoken::Algorithm;
 
 use crate::outbound::{WebUrl, is_public};
 
-/// An issuer of tokens for the shop's own users.
+/// The settings of an external token issuer: the seller's own login system.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct IssuerOptions {
     /// The `iss` of its tokens.

@@ -162,15 +162,15 @@ fn take(issuer: &Issuer, kept: &KeyCache, bytes: &[u8]) -> Result<(), KeySetErro
     Ok(())
 }
 
-/// Where a fetched key set is kept. Another URL has another file, so that a changed setting does
-/// not bring back the keys of the old one.
+/// Returns the path of the cache file for a fetched key set. Each URL has its own file, so that changing
+/// the URL does not bring back the old keys.
 fn kept_file(data_dir: &Path, issuer: &str, url: &JwksUrl) -> PathBuf {
     let hash = Sha256::new().chain_update(issuer).chain_update([0]).chain_update(url.to_string());
     let name = hash.finalize().iter().take(8).fold(0, |name, byte| name << 8 | u64::from(*byte));
     data_dir.join(format!("jwks-{name:016x}.json"))
 }
 
-/// A fetched key set on disk, for a start while its URL cannot be reached.
+/// A fetched key set cached on disk, so that a node can start while the key set's URL is unreachable.
 pub(super) struct KeyCache {
     pub(super) file: PathBuf,
 }

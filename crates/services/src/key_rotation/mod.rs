@@ -1,8 +1,8 @@
-//! Key rotation, while this node leads: the keys of the cluster enter their next state when it is
-//! time, and users move to the current keys, a few at a time.
+//! Key rotation on the leader: it advances each cluster key's rotation when the next step is due, and
+//! re-encrypts users with the current keys, a few at a time.
 //!
-//! What is left to move is in two indexes of the users, so a new leader goes on where the last one
-//! stopped, and moving a user twice changes nothing.
+//! Two indexes show which users are left, so a new leader continues where the last one stopped, and
+//! re-encrypting a user twice changes nothing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,8 +44,9 @@ impl std::fmt::Debug for KeyRotation {
     }
 }
 
-/// One pass over the users that are left to move: first by the master key, then by the key for
-/// e-mail addresses. It skips users that cannot be opened, so that they do not block the rest.
+/// One pass over the users that still use outdated keys: first those with an old master key version,
+/// then those with an old key for e-mail addresses. It skips users that cannot be decrypted, so that
+/// they do not block the rest.
 #[derive(Clone, Copy)]
 struct Pass {
     by_email: bool,

@@ -16,7 +16,8 @@ impl Accent {
         if self.contrast_with_white() < 3.5 {
             return (self, "#000");
         }
-        // A strong colour looks better a shade darker under white text than under black text.
+        // Darken the colour until white text is readable on it. For a strong colour, that looks better
+        // than switching to black text.
         let mut shades = (1..=100).rev().map(|percent| {
             Self(self.0.map(|it| u8::try_from(u16::from(it) * percent / 100).unwrap_or(it)))
         });

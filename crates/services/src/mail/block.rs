@@ -154,7 +154,8 @@ impl PriceRow {
                  <td style=\"padding:0;vertical-align:top\">{label}</td></tr></table>"
             );
         }
-        // Words in place of an amount wrap, or they would leave the labels no room on a phone.
+        // Let a long text in the amount column wrap, or it would leave no room for the labels on a
+        // phone.
         let wrap = if self.amount.chars().count() > AMOUNT_CHARS_MAX { "normal" } else { "nowrap" };
         format!(
             "<tr><{cell} style=\"padding:8px 0;{style}vertical-align:top;text-align:left\">\

@@ -1,4 +1,5 @@
-//! The relay as a connection of the cluster: its settings, their test, and the mail about a change.
+//! The SMTP relay that the cluster stores for all nodes: its settings, their test, and the mail that
+//! tells admins about a change.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -27,20 +28,21 @@ const NOTICE_TIME: Duration = Duration::from_secs(10);
 /// Characters of a relay's reply that are reported.
 const REPLY_CHARS_MAX: usize = 300;
 
-/// The settings of a relay. They are stored as sealed JSON, so the names are a stored format.
+/// The settings of an SMTP relay. They are stored as encrypted JSON, so the field names are part of the
+/// stored format.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct RelayLogin {
     pub(crate) host: String,
     /// The port, or 0 for the default port of the TLS mode.
     pub(crate) port: u16,
-    /// Empty for STARTTLS, or implicit TLS on port 465.
+    /// The TLS mode. If empty, it is implicit TLS on port 465, and STARTTLS on any other port.
     pub(crate) tls: String,
     pub(crate) user: String,
     pub(crate) password: String,
-    /// Empty for `mail.from`.
+    /// The sender of mail. If empty, the `mail.from` setting is used.
     pub(crate) from: String,
-    /// Authorities in PEM; empty for those of the operating system.
+    /// The trusted CA certificates in PEM. If empty, those of the operating system are used.
     pub(crate) ca: String,
     pub(crate) dns_checked: bool,
     /// This field and the next two fall back to `cluster.toml` if they are 0 or empty.

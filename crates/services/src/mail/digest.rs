@@ -12,7 +12,7 @@ use super::order::name_of;
 use super::storefront::Page;
 use super::{Email, Storefront};
 
-/// The most awaited transfers that the mail lists.
+/// The maximum number of expected bank transfers that the mail lists.
 pub(super) const TRANSFERS_MAX: usize = 20;
 
 /// Renders the daily mail to an admin, with the number of items waiting in each list, and the orders whose

@@ -23,8 +23,8 @@ pub enum Cause {
     Setup,
 }
 
-/// Why a mail was not sent. It never prints the recipient or a value of the letter. Of a server's
-/// reply it prints only the numbers, because servers echo addresses.
+/// Why a mail was not sent. Its message never includes the recipient or the mail's content. Of a
+/// server's reply it includes only the status codes, because servers echo addresses.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one reply")]
 pub struct MailError {
@@ -34,11 +34,11 @@ pub struct MailError {
     pub permanent: bool,
     /// Where the fault lies.
     pub cause: Cause,
-    /// When to try again, if the attempt does not count.
+    /// When to try again, if this attempt is not to be counted as a failure of the mail.
     pub retry_in: Option<Duration>,
-    /// Fewer connections may help.
+    /// Whether the server seems overloaded, so that fewer connections may help.
     pub(super) is_overload: bool,
-    /// The server reports a limit of the account.
+    /// Whether the server reports that the account has reached a rate limit or a quota.
     pub(super) is_limit: bool,
     /// The server refused a recipient or the content, and nothing shows yet whether it refuses others.
     is_unclear: bool,
@@ -60,14 +60,14 @@ impl fmt::Debug for ReplyText {
     }
 }
 
-/// What an error that seems to affect all mail turns out to mean if other mails get through.
+/// How to reinterpret an error that seemed to affect all mail, if other mails turn out to get through.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Scope {
-    /// Nothing changes: the error came before the server knew of the mail.
+    /// The error still affects all mail, because it occurred before the server was told about this one.
     Connection,
-    /// This mail is deferred.
+    /// The error affects only this mail, and is temporary.
     DelaysOne,
-    /// This mail is refused.
+    /// The error affects only this mail, and is permanent.
     FailsOne,
 }
 
@@ -295,7 +295,7 @@ pub enum MailSetupError {
         /// Which file.
         path: PathBuf,
     },
-    /// The authorities cannot be read.
+    /// The file of CA certificates cannot be read.
     #[error("mail.smtp.ca_file: cannot read {path}")]
     Authorities {
         /// Which file.
@@ -304,7 +304,7 @@ pub enum MailSetupError {
         #[source]
         source: std::io::Error,
     },
-    /// There are no authorities to check the server against.
+    /// There are no CA certificates to verify the server against.
     #[error(
         "mail.smtp.ca_file: {0} has no certificates in PEM form; without this setting, those of the \
          package ca-certificates count"

@@ -1,5 +1,6 @@
-//! The mails that tell people where they stand: entrants who were not drawn, buyers who have joined a
-//! waitlist, holders of a reminder whose sale has changed, and buyers whose pre-order has moved.
+//! Renders status mails for buyers: to entrants who did not win a draw, to buyers who have joined a
+//! waitlist, to buyers who booked a reminder for a sale that has changed, and to buyers whose pre-order
+//! has a new shipping date.
 
 use std::collections::BTreeSet;
 
@@ -91,8 +92,8 @@ impl Writer<'_> {
         Some((text!(l, "reminder-plan-subject", name = name), body))
     }
 
-    /// Renders what else a new first day of shipping means for the order that a mail is about: its other
-    /// variants that have moved too, and the parcel's day if another item keeps it waiting.
+    /// Renders the other effects of a new shipping date on the recipient's order: its other variants
+    /// whose date has changed too, and the parcel's shipping date if another item delays it.
     pub(super) fn rest_of_order(&self, offer: &Offer, about: About) -> Vec<Block> {
         let (l, About::Order(id)) = (self.locale, about) else { return Vec::new() };
         let Some(order) = self.rows.get::<Order>(id) else { return Vec::new() };

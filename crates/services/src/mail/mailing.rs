@@ -1,7 +1,7 @@
-//! The mails of mailings, and the mail about a waitlist entry that the shop ended, with the texts
-//! of `crates/i18n/locales/*/mailings.ftl`.
+//! Renders bulk mails to the buyers and the waitlist of a sale or product, and the mail about a waitlist
+//! entry that the shop ended. The texts are in `crates/i18n/locales/*/mailings.ftl`.
 //!
-//! They are written from the rows as they are when the mail is sent. One that is out of date is dropped.
+//! Each mail is rendered from the state at the time of sending, and dropped if it is out of date.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ pub(super) enum Topic {
 /// A subject and a body.
 pub(super) type Written = (String, Vec<Block>);
 
-/// Writes to one person.
+/// Renders a mail for one recipient.
 pub(super) struct Writer<'a> {
     pub(super) rows: &'a ReadView,
     pub(super) keys: &'a FairnessKeys,

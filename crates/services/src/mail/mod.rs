@@ -77,9 +77,10 @@ pub use self::wait::CodeWait;
 pub use self::worker::MailWorker;
 use crate::outbound::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
-/// The first pause while mail is held.
+/// The circuit breaker's first pause after it has stopped all mail.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
-/// The longest pause. With its jitter and a probe that times out, there is an attempt every 30 s.
+/// The circuit breaker's longest pause. Even with jitter and a trial mail that times out, there is an
+/// attempt every 30 s.
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
@@ -98,9 +99,9 @@ pub struct Mailer {
 pub(crate) enum Capacity {
     /// This many mails at once.
     Connections(usize),
-    /// A single mail, to test whether the hold can end.
+    /// A single trial mail, to test whether the mail server works again.
     Probe,
-    /// Like `Probe`, after the server has reported a rate limit or a quota.
+    /// A single trial mail, after the server has reported a rate limit or a quota.
     ProbeOfLimit,
     /// None: all mail is held.
     Held,
@@ -223,7 +224,8 @@ impl Mailer {
 
     /// Returns the expected time between two mass mails, from how fast the relay has been.
     pub(crate) fn bulk_gap(&self) -> Duration {
-        // One connection is kept free for codes.
+        // Bulk mail cannot use all connections, because one is kept free for urgent mail such as sign-in
+        // codes.
         let connections = self.throttle.lock().allowed(Instant::now()).saturating_sub(1).max(1);
         self.pacer.lock().expected_gap(u32::try_from(connections).unwrap_or(u32::MAX))
     }

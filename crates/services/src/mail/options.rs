@@ -35,7 +35,7 @@ pub struct MailOptions {
     pub connections: u64,
     /// The operator has seen a mail of the shop pass SPF, DKIM and DMARC.
     pub dns_checked: bool,
-    /// The most notices and messages to many people that are queued in 24 hours; 0: any number.
+    /// The maximum number of bulk mails that are queued in 24 hours, or 0 for no limit.
     pub notices_per_day: u64,
     /// The sender of bulk mail.
     pub bulk_from: BulkSender,
@@ -69,8 +69,8 @@ pub struct SmtpOptions {
     pub port: u64,
     /// How the connection is encrypted.
     pub tls: SmtpTls,
-    /// The authorities that its certificate is checked against; those of the operating system if
-    /// empty.
+    /// The file of CA certificates that verify the SMTP server. If empty, those of the operating system
+    /// are used.
     pub ca_file: String,
     /// The login name; empty for no login.
     pub user: String,
@@ -99,8 +99,8 @@ impl Default for SmtpOptions {
 }
 
 impl MailOptions {
-    /// Returns about how many mails the relay takes in a day, if it is known to be small: it is Gmail, or
-    /// has a cap on notices.
+    /// Returns roughly how many mails the relay accepts per day, if that is known to be few: the relay
+    /// is Gmail, or `notices_per_day` is set.
     pub fn small_daily_quota(&self) -> Option<u64> {
         /// The daily limit of a free account.
         const GMAIL_QUOTA: u64 = 500;
@@ -194,7 +194,8 @@ impl fmt::Display for MailTransport {
     }
 }
 
-/// How a connection to an SMTP server is encrypted. It is never left to the server.
+/// How a connection to an SMTP server is encrypted. The settings decide this, never what the server
+/// offers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum SmtpTls {
     /// Upgrade to TLS with the STARTTLS command.

@@ -1,8 +1,9 @@
-//! Keeps mass mail from using up a relay's quota again, once the relay has reported a limit.
+//! Slows down bulk mail once the SMTP relay has reported a limit, so that it does not use up the quota
+//! again.
 //!
-//! The relay does not say what its quota is. But if it took N mails in the time before an outage, and
-//! the outage lasted as long, it allows about N in that time. Mass mail then gets half of that rate,
-//! and twice as much after each such time without a limit.
+//! The relay does not state its quota, so it is estimated. If the relay refused mail for a time T, and
+//! accepted N mails in the time T before that, it allows about N mails per T. Bulk mail then gets half
+//! of that rate, which doubles after each T without a new limit.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -17,7 +18,7 @@ const ASSUMED_QUOTA: u32 = 50;
 const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
 /// Unused send slots expire after this time.
 const BURST: Duration = Duration::from_millis(250);
-/// A shorter gap between two mails limits nothing.
+/// Once the gap between two bulk mails is shorter than this, pacing has no effect any more.
 const GAP_MIN: Duration = Duration::from_millis(1);
 
 /// The adaptive rate limiter for bulk mail.
@@ -33,7 +34,8 @@ pub(super) struct Pacer {
 #[derive(Clone, Copy)]
 struct Pace {
     since: Instant,
-    /// The longest outage, which stands for the period of the quota.
+    /// The longest time for which the relay has refused mail. It serves as an estimate of the quota's
+    /// period.
     period: Duration,
     gap: Duration,
     next_at: Instant,

@@ -1,8 +1,9 @@
 //! Detects poison messages: decides whether a refusal is per-message or relay-wide.
 //!
-//! A refusal that seems to concern all is about one mail, if the server accepts another between two
-//! of its failures. Without this, one such mail would stop all others each time it is tried. And
-//! refusals that each seem to concern one mail are about all, if the server accepts nobody.
+//! A refusal that looks relay-wide is treated as per-message if the server accepts another mail between
+//! two failures of the same one. Otherwise that mail would stop all others each time it is tried.
+//! Conversely, refusals that look per-message are treated as relay-wide if the server accepts no
+//! recipient at all.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -18,13 +19,14 @@ const WATCHED_MAX: usize = 256;
 const REFUSED_MIN: usize = 5;
 /// After this many different recipients are deferred in a row, all mail is held.
 const DEFERRED_MIN: usize = 3;
-/// How long other mails get to show that the server works, before all are held.
+/// After an ambiguous refusal, how long other mails are still tried to see whether the server works,
+/// before all mail is held.
 const DOUBT_TIME: Duration = Duration::from_secs(2);
 
 /// What the server has accepted and refused lately.
 #[derive(Default)]
 pub(super) struct PoisonDetector {
-    /// Mails whose last attempt failed with an error that seemed to concern all.
+    /// The mails whose last attempt failed with an error that looked relay-wide.
     watched: VecDeque<FailedMail>,
     /// When the latest successful attempt began.
     accepted: Option<Instant>,
@@ -37,7 +39,8 @@ pub(super) struct PoisonDetector {
 struct FailedMail {
     effect: String,
     failed_at: Instant,
-    /// Times in a row that it failed again although another mail had been accepted in between.
+    /// How many times in a row this mail failed again, although another mail had been accepted in
+    /// between.
     strikes: u32,
 }
 

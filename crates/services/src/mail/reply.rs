@@ -9,7 +9,7 @@
 
 use super::error::MailError;
 
-/// A part of the dialogue.
+/// A step of the SMTP dialogue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Step {
     Greeting,
@@ -81,7 +81,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         // as a rate limit.
         Step::Login => MailError::rate_limit(),
         _ if matches!(code, 530 | 534 | 535 | 538) => MailError::setup("smtp_login"),
-        // Microsoft could not take the mail from the sender's own mailbox, which may be full.
+        // Microsoft's server failed to submit the mail through the sender's own mailbox, which may be
+        // full. That is a problem of the account.
         _ if reply.says(&["storedrv.submission"]) && !reply.says(&["invalidrecipient", "size"]) => {
             account
         }

@@ -13,7 +13,8 @@ use super::file::FileTransport;
 use super::options::MailOptions;
 use super::smtp::SmtpTransport;
 
-/// The bytes of an encoded word that fits on a line of 76 characters, after the header's name.
+/// The most bytes of text in one RFC 2047 encoded word, so that it fits on a line of 76 characters after
+/// the header's name.
 const WORD_BYTES_MAX: usize = 39;
 
 /// A mail transport with its settings, from `cluster.toml` or from the cluster's connection.

@@ -48,7 +48,8 @@ pub(super) struct SmtpTransport {
     timeout: Duration,
     data_timeout: Duration,
     idle: Mutex<Vec<Idle>>,
-    /// The recipient that the server accepted last, to compare a refused one with.
+    /// The recipient that the server accepted last. After an ambiguous refusal, this address is tried
+    /// again to see whether the server refuses everyone.
     last_accepted: Mutex<Option<Address>>,
 }
 
@@ -328,8 +329,8 @@ impl SmtpTransport {
     }
 }
 
-/// Ends a connection with `QUIT`, also after an error (RFC 5321, section 4.1.1.10). Servers count a
-/// client that just hangs up against it.
+/// Ends a connection with `QUIT`, also after an error (RFC 5321, section 4.1.1.10). Servers penalize
+/// clients that just disconnect.
 async fn quit(mut connection: AsyncSmtpConnection) {
     drop(timeout(WAKE_TIME, Box::pin(connection.abort())).await);
 }

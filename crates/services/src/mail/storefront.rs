@@ -48,7 +48,7 @@ pub(super) enum Page {
     Login,
     ForgotPassword,
     Order(OrderId),
-    /// A sale, with the sale of the chosen variant.
+    /// The page of a sale. The second id, if any, is the sale of the variant that the buyer chose.
     Sale(SaleId, Option<SaleId>),
     /// The waiting room of an entry in a draw.
     Place(WaitlistEntryId),
@@ -120,7 +120,7 @@ impl Storefront {
         Some(Block::Button { label, url })
     }
 
-    /// Returns a copy whose mails have no link to the withdrawal function.
+    /// Returns a copy whose mails do not link to the page on which buyers withdraw from a purchase.
     pub(super) fn without_withdrawal(&self) -> Self {
         let mut shop = self.clone();
         shop.legal_pages.retain(|(_, path)| *path != "withdrawal");
@@ -152,8 +152,8 @@ impl Storefront {
         Some([self.seller_name()].into_iter().chain(lines).map(str::to_owned).collect())
     }
 
-    /// The seller's details for a footer. No number gets a line of its own, where it would look
-    /// like a code.
+    /// Returns the lines with the seller's details for a mail's footer. Details are joined, so that no
+    /// number stands alone on a line and looks like a one-time code.
     pub(super) fn imprint(&self, locale: Locale) -> Vec<String> {
         if self.seller == Seller::default() {
             return Vec::new();

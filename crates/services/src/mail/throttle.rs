@@ -1,7 +1,7 @@
-//! Adaptive concurrency limit: `mail.connections`, or fewer while the server is overloaded.
+//! Adaptive concurrency limit for SMTP: `mail.connections`, or fewer while the server is overloaded.
 //!
-//! When the server refuses a connection, the limit drops to the number that it is serving. After a
-//! quiet time one more is tried, and each accepted mail adds another.
+//! When the server refuses a connection, the limit drops to the number that it is serving. After a time
+//! without refusals, one more connection is tried, and each accepted mail then raises the limit by one.
 
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
-//! Counts the sign-in codes that each network has asked for and not used.
+//! Counts the sign-in codes that each client network has requested and not used.
 //!
-//! Somebody who asks for codes to invented addresses can use up the relay's quota. The alarm about held
-//! mail names the networks that did. Each node counts its own requests, and reports its highest counts as
-//! a condition, such as `192.0.2.1=40 192.0.2.9=7`.
+//! Somebody who requests codes for invented addresses can use up the SMTP relay's quota, so the alarm
+//! about held mail names such networks. Each node counts its own requests, and publishes its highest
+//! counts in its status, such as `192.0.2.1=40 192.0.2.9=7`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 const CONDITION: &str = "unused_codes";
 /// How many networks a node counts. The one with the lowest count makes room for another.
 const NETWORKS_MAX: usize = 1_000;
-/// How many networks are named.
+/// The most networks that the alarm names.
 const NAMED_MAX: usize = 3;
 /// The fewest unused codes for which a network is named. An ordinary buyer may leave fewer unused.
 const NAMED_FROM: u32 = 3;

@@ -1,7 +1,7 @@
 //! Estimates how long a newly requested e-mail code will wait in the mail queue.
 //!
-//! Any node can tell from its rows: it counts the urgent mails, and how many of those that it counted
-//! last time have left since.
+//! Any node can compute this from its own state: it counts the queued urgent mails, and how many of
+//! those from its previous count have been sent since.
 
 use std::time::Duration;
 
@@ -80,8 +80,8 @@ impl Estimate {
     /// long as the oldest mail has waited.
     fn next(self, queue: Queue, now: Millis) -> Self {
         let elapsed_us = u64::try_from(now.get() - self.at.get()).unwrap_or(0).saturating_mul(1000);
-        // Measure the gap between sent mails.
-        // If all the old mails are gone, it may include the relay's idle time.
+        // Measure the average time between sent mails. If all previously counted mails are gone, the
+        // result is unreliable, because it may include time in which the relay was idle.
         let seen = elapsed_us.checked_div(self.queued.saturating_sub(queue.old));
         let gap_us = match (self.gap_us, seen.filter(|_| queue.old > 0)) {
             (Some(before), Some(seen)) => Some(before.midpoint(seen)),

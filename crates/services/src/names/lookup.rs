@@ -55,7 +55,8 @@ fn without_overrides(
     in_dns: BTreeSet<IpAddr>,
     hosts: &[IpAddr],
 ) -> BTreeSet<IpAddr> {
-    // systemd-resolved answers from the hosts file even when it is asked by DNS.
+    // Detect DNS results that only repeat `/etc/hosts`: systemd-resolved answers DNS queries from that
+    // file too.
     let is_hidden = !in_dns.is_empty() && in_dns.is_subset(overrides);
     // A trial on one machine has no DNS records, and uses the hosts file on purpose.
     if hosts.iter().all(IpAddr::is_loopback) && (in_dns.is_empty() || is_hidden) {

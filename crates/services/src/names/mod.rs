@@ -27,7 +27,7 @@ pub use self::probe::{CHALLENGE_PATH, NameProbe, Reply, answers_challenges, is_r
 pub use self::site::{BrowserPorts, Site, SiteOptions};
 pub use self::typed::parse_name;
 
-/// The name of the alarm about addresses that fail.
+/// The name of the alarm that is raised when one of the shop's DNS names does not lead to the shop.
 pub const NAME_UNREACHABLE: &str = "name_unreachable";
 
 /// Returns the text of the stored fault about unreachable DNS names, if the fault's `is_confirmed`

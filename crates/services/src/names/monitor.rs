@@ -1,8 +1,9 @@
-//! Probes the shop's names regularly, and whenever an operator asks.
+//! Probes whether the shop's DNS names lead to the shop, regularly and whenever an operator asks.
 //!
-//! Every node probes, so that it knows which addresses it can reach before it becomes the leader. Only the
-//! leader's regular probes raise and end the alarm. A fault is confirmed, and so mailed at once, when two
-//! of them in a row fail while all members serve: a host that restarts fails a probe too.
+//! Every node probes, so that it knows which addresses it can reach before it becomes the leader. Only
+//! the leader's regular probes raise and end the alarm. A fault is confirmed, and so mailed at once,
+//! when two probes in a row fail while all members are serving. That last condition is needed because a
+//! restarting host fails a probe too.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -48,7 +49,8 @@ impl Site {
                 ports.map_or(443, |it| it.https),
             ],
             public_ports: [80, self.port()],
-            // Before the list exists, a member may run a release that answers challenges on one port only.
+            // Probe HTTPS only once the stored list of names has a certificate. Before that list exists,
+            // a member may run an older release that answers challenges on one port only.
             checks_https: names.all.iter().any(|it| it.certificate.is_some()),
         };
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await

@@ -1,7 +1,8 @@
-//! Asks each address of a name for the answer to a challenge, as the authority will.
+//! Requests a test ACME challenge from each IP address of a DNS name, as the certificate authority will.
 //!
-//! The authority picks one address, and allows few failures. A probe costs nothing, and names the
-//! address that is wrong. It checks no certificate: only this shop knows the answer.
+//! The authority picks one address, and allows only a few failures. A probe costs nothing, and
+//! identifies the address that is wrong. It verifies no certificate, because only this shop knows the
+//! challenge's answer.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -25,7 +26,7 @@ const TOKEN: &str = "probe";
 /// The outcome of probing one port of an address. The variants are ordered from worst to best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Reply {
-    /// Nothing, or a server error, as from a node that is starting or from a CDN without an origin.
+    /// No response, or a server error, as from a node that is starting or from a CDN without an origin.
     Silent,
     /// A response of some other server.
     Other,
@@ -38,9 +39,9 @@ pub enum Reply {
 pub struct AddressProbe {
     /// The IP address that was probed.
     pub ip: IpAddr,
-    /// What it replied on the port for challenges.
+    /// The result on the HTTP port, where ACME challenges arrive.
     pub http: Reply,
-    /// What it replied on the port for browsers; `None` if that was not asked.
+    /// The result on the HTTPS port, or `None` if that was not probed.
     pub https: Option<Reply>,
 }
 

@@ -36,7 +36,7 @@ pub struct SiteOptions {
     pub ports: Option<BrowserPorts>,
 }
 
-/// The names as this node serves them.
+/// This node's in-memory view of the shop's DNS names.
 #[derive(Debug, Default)]
 pub struct Site {
     pub(super) options: SiteOptions,
@@ -88,7 +88,8 @@ impl Site {
         renamed.map(|name| self.url_of(&name)).or_else(|| self.options.url.clone())
     }
 
-    /// Works like [`Self::url`], but takes the name from the rows, which a node has before it serves.
+    /// Returns the shop's public URL like [`Self::url`], but reads the DNS name from the stored rows,
+    /// which are available before the node starts serving.
     pub(crate) fn stored_url(&self, rows: &ReadView) -> Option<String> {
         if let Some(names) = self.names(rows)
             && let Some(address) = names.address()

@@ -1,7 +1,7 @@
-//! Which addresses are on the public internet.
+//! Decides which IP addresses are on the public internet.
 //!
-//! The names of servers outside are resolved by a name server that the shop may not control. Unless
-//! private networks are allowed, its answer must not lead a node to a service inside.
+//! The host names of external servers are resolved by a name server that the shop may not control.
+//! Unless private networks are allowed, its answer must not direct a node to an internal service.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 

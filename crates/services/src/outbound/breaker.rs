@@ -12,12 +12,12 @@ use tokio::time::Instant;
 
 /// This many failures in a row open the breaker: one may be an accident.
 const FAILURES_MAX: u32 = 3;
-/// The first pause. Each may be up to a quarter longer.
+/// The breaker's first pause after it opens. Jitter may lengthen each pause by up to a quarter.
 const PAUSE_MIN: Duration = Duration::from_secs(5);
 /// The longest pause. With jitter, it still ends within five minutes.
 const PAUSE_MAX: Duration = Duration::from_mins(4);
 
-/// The first wait after a failure; each further one doubles it.
+/// The retry delay after the first failure. It doubles with each further failure.
 const FIRST_WAIT_MS: i64 = 1_000;
 /// The longest wait.
 const LONGEST_WAIT_MS: i64 = 60 * 60 * 1_000;
@@ -71,7 +71,8 @@ pub struct Breaker {
     failures: u32,
     /// Times that it opened without closing in between.
     openings: u32,
-    /// Counts changes of phase: an attempt of an earlier phase says nothing about this one.
+    /// Counts the breaker's state changes, so that the result of an attempt that began in an earlier
+    /// state can be ignored.
     round: u64,
     pause_min: Duration,
     pause_max: Duration,
@@ -140,7 +141,8 @@ impl Breaker {
                     self.enter(Phase::Open { until });
                 }
             }
-            // The next attempt is the probe.
+            // The trial attempt was abandoned, so let the next attempt be the trial, without another
+            // pause.
             Verdict::Unknown if is_probe => self.enter(Phase::Open { until: now }),
             Verdict::Unknown => {}
         }

@@ -1,7 +1,7 @@
-//! HTTP to servers outside: one connection at a time, and only to addresses that are allowed.
+//! HTTP requests to external servers, one connection at a time, and only to allowed addresses.
 //!
-//! The name is resolved here, so that the address that was checked is the one that is connected to.
-//! Redirects are not followed: they could lead anywhere.
+//! The host name is resolved here, so that the address that was checked is the one that is connected to.
+//! Redirects are not followed, because they could lead anywhere.
 
 mod address;
 pub mod breaker;
@@ -154,7 +154,8 @@ pub enum ConnectError {
     Broken(#[from] hyper::Error),
 }
 
-/// The TLS side of a client that trusts these authorities; `None` without any.
+/// Builds a TLS connector that trusts the given certificate authorities. Returns `None` if there are
+/// none.
 pub(crate) fn tls_trusting(
     authorities: impl IntoIterator<Item = CertificateDer<'static>>,
 ) -> Option<TlsConnector> {
@@ -211,7 +212,8 @@ impl Connection {
         tls: Option<&TlsConnector>,
     ) -> Result<Self, ConnectError> {
         let stream = TcpStream::connect(addresses).await.map_err(ConnectError::Connect)?;
-        // Sends a small request at once. An error is ignored, because it only delays the request.
+        // Disable Nagle's algorithm, so that a small request is sent at once. An error is ignored,
+        // because it only delays the request.
         drop(stream.set_nodelay(true));
         if !url.is_encrypted {
             return Self::over(stream).await;

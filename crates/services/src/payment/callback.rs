@@ -1,7 +1,9 @@
-//! What callbacks and transaction lists claim, and whether the order knows it already.
+//! What a provider's callbacks and transaction lists claim about a payment, and whether the order
+//! already reflects it.
 //!
-//! A claim is never recorded as a fact. A new one causes a request to the provider; any other
-//! causes no call and no log entry, because a busy sale brings several callbacks for each buyer.
+//! A claim is never recorded as a fact. A new claim makes the shop fetch the payment from the provider.
+//! A known one causes no call and no log entry, because a busy sale brings several callbacks for each
+//! buyer.
 
 use firstcome_domain::id::{PaymentId, RefundId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -19,7 +21,7 @@ pub struct Callback {
     pub claim: Claim,
 }
 
-/// Why a callback was not taken. The provider should send it again.
+/// Why a provider's callback could not be processed. The provider should send it again.
 #[derive(PartialEq, Eq, Debug)]
 pub enum CallbackError {
     /// It is signed, but has no shape that we know.
@@ -83,7 +85,7 @@ impl Claim {
             }),
             Self::Dispute(None) => payment.disputes().is_empty(),
             Self::Dispute(Some(theirs)) => {
-                // Below level 7, the stage of a dispute is not kept.
+                // Below feature level 7, a dispute's stage is not stored, so it cannot be compared.
                 let has_stages = !payment.extra.dispute_cases.is_empty();
                 let is_same = |ours: &DisputeCase| {
                     if has_stages { ours == theirs } else { ours.dispute == theirs.dispute }

@@ -1,4 +1,5 @@
-//! A provider as a connection of the cluster: its keys, and the payments that depend on them.
+//! A payment provider's account as the cluster stores it for all nodes: its keys, and the payments that
+//! depend on them.
 
 use std::sync::Arc;
 
@@ -24,16 +25,17 @@ const FORMER_SECRETS_MAX: usize = 4;
 /// Orders that are read at once.
 const ORDERS_AT_ONCE: usize = 500;
 
-/// The keys of a provider. They are stored as sealed JSON, so the names are a stored format.
+/// The keys of a payment provider. They are stored as encrypted JSON, so the field names are part of the
+/// stored format.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ProviderKeys {
     pub(crate) secret_key: String,
     pub(crate) client_key: String,
-    /// Empty for `payments.*.url`.
+    /// The URL of the provider's API. If empty, the `payments.*.url` setting is used.
     pub(crate) url: String,
     pub(crate) webhook_secret: String,
-    /// For the other shop: its driver.
+    /// For an external shop, the kind of integration: WooCommerce or a bridge.
     pub(crate) kind: String,
     /// For Stripe: `automatic`, or empty for cards only. From level 6 on.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -59,7 +61,8 @@ impl ProviderKeys {
 #[derive(Clone)]
 pub(crate) struct Account {
     pub(super) gateway: Arc<dyn Gateway>,
-    /// The public key for browsers. For the other shop, this holds its driver and its URL.
+    /// The public key for browsers. For an external shop, this holds the kind of integration and the
+    /// shop's URL instead.
     pub(crate) client_key: String,
     pub(super) other_shop: Option<Arc<OtherShop>>,
 }

@@ -22,7 +22,8 @@ pub(super) fn of(body: &Value) -> Option<String> {
 }
 
 fn is_private(word: &str) -> bool {
-    // Within a longer name, such as `stock_status` or `check_in`, these letters are no prefix of a key.
+    // A key prefix such as `ck_` counts only if no letter precedes it, so that names such as
+    // `stock_status` or `check_in` are not taken for keys.
     let starts_a_name =
         |at: usize| word.get(..at).is_some_and(|it| !it.ends_with(char::is_alphabetic));
     PRIVATE.iter().any(|mark| {

@@ -178,11 +178,11 @@ pub(super) struct Buyer {
     pub(super) language: Option<String>,
 }
 
-/// The code of a confirmation that was answered and took no money.
+/// The error code for a payment confirmation that the provider answered without taking any money.
 pub(super) const NOT_EXECUTED: &str = "not_executed";
 /// The code of an attempt that the provider dropped because no confirmation came in time.
 pub(super) const TIMED_OUT: &str = "authentication_expired";
-/// The code of a refund that was refused at level 1.
+/// The error code for a refund that the provider refused, as recorded at feature level 1.
 pub(super) const REFUND_REFUSED: &str = "refund_refused";
 
 /// Returns whether a provider would replay the failure with this code for the same idempotency key.
@@ -223,8 +223,8 @@ impl ProviderRequest<'_> {
     /// Returns the amount of `refund` to request from the provider, in minor units. It is 0 if
     /// `charge` already has this refund, and otherwise capped at the charge's unrefunded balance.
     pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
-        // At level 1, all attempts to refund a capture share one id, so a failed one does not count
-        // as made.
+        // At feature level 1, all attempts to refund a capture share one id, so a failed refund with
+        // that id does not count as made.
         let has_own_id = self.order.payment.extra.refunds.iter().any(|it| it.id == refund.id);
         let mut ours = charge.refunds.iter().filter(|it| it.id == Some(refund.id));
         let is_made = ours.any(|it| has_own_id || it.status != RefundStatus::Failed);
@@ -245,7 +245,7 @@ pub struct Checkout {
     pub email_chars_max: usize,
 }
 
-/// The result of creating an object for a payment.
+/// The result of creating the provider's payment object, such as a Stripe `PaymentIntent`.
 pub(super) enum Created {
     Object {
         /// What the provider calls it.
@@ -283,7 +283,8 @@ pub(super) struct PaymentState {
     /// The disputed charges, each with all of its disputes.
     pub(super) disputed: Vec<(Charge, Vec<DisputeCase>)>,
     pub(super) attempt: Progress,
-    /// Whether an attempt may still take money without another call of ours.
+    /// Whether a payment attempt may still take the buyer's money without any further call from this
+    /// shop.
     pub(super) is_open: bool,
     /// Whether the buyer has begun to pay, and is at their bank or in a wallet.
     pub(super) is_under_way: bool,
@@ -339,7 +340,7 @@ pub(super) struct ChargeRecord {
 /// Why a call to a provider gave no usable answer.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct CallError {
-    /// Stable, for people and programs; never what the provider wrote.
+    /// A stable error code, for both people and programs. It is never text from the provider.
     pub(super) code: &'static str,
     pub(super) kind: Failure,
 }

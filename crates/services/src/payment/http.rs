@@ -38,7 +38,8 @@ pub(super) struct HttpClient {
     tls: Option<TlsConnector>,
     /// Sent with every request.
     headers: HeaderMap,
-    /// Which addresses it may reach; `None` for any.
+    /// The webhook sender whose rules decide which IP addresses this client may connect to. `None`
+    /// allows any address.
     policy: Option<Arc<WebhookSender>>,
     pub(super) notes: Notes,
 }

@@ -1,7 +1,8 @@
-//! Notices what fails between the shop and a provider, and has it recorded for the alarms.
+//! Tracks failures between the shop and a payment provider, and records them as incidents for the
+//! alarms.
 //!
-//! Calls and callbacks only leave a note in memory. Once a second, a worker proposes the notes that
-//! say something new, so a flood of failures costs a few log entries.
+//! Calls and callbacks only leave a note in memory. Once a second, a worker proposes the notes that say
+//! something new, so a flood of failures costs only a few log entries.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,15 +17,18 @@ use parking_lot::Mutex;
 use super::Providers;
 use super::limiter::Permit;
 
-/// The subjects of incidents. Any other subject names an endpoint that refuses the account.
+/// The subject of an incident about the provider key. This and the following constants are the fixed
+/// subjects. Any other subject is the name of an endpoint that refuses the shop's account.
 pub(super) const KEY: &str = "key";
 pub(super) const SIGNATURE: &str = "signature";
-/// Thin events have a destination of their own, and so a secret of their own.
+/// The incident subject for bad signatures on Stripe's thin events, which have their own webhook
+/// destination and therefore their own secret.
 pub(super) const THIN_SIGNATURE: &str = "thin_signature";
 pub(super) const EVENT: &str = "event";
 pub(super) const REPLY: &str = "reply";
 pub(super) const STATUS: &str = "status";
-/// The event of a connection's test has not arrived. This is advice, and raises no alarm.
+/// The incident subject for a webhook that did not arrive during a connection test. It leads to advice,
+/// and raises no alarm.
 pub(super) const WEBHOOK: &str = "webhook";
 /// The incident subjects from here on concern the other shop.
 pub(super) const WAIT: &str = "wait";

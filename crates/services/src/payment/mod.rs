@@ -99,7 +99,8 @@ struct Channel {
     configured: Option<Account>,
     stored: RwLock<Option<Account>>,
     limiter: Limiter,
-    /// One for each kind of call: a key may lack the permission for one kind alone.
+    /// One circuit breaker for each kind of call, because a key may lack the permission for only one
+    /// kind.
     breakers: [Mutex<Breaker>; CallKind::ALL.len()],
 }
 

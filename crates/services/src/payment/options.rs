@@ -94,13 +94,14 @@ pub struct ExternalOptions {
     pub secret_file: String,
     /// How fast it is called.
     pub limits: ProviderLimits,
-    /// `webhooks.private_networks`
+    /// A copy of the setting `webhooks.private_networks`.
     pub private_networks: Vec<IpNet>,
 }
 
 impl Default for ExternalOptions {
     fn default() -> Self {
-        // Without a rate, the shop's response time sets the pace.
+        // Set no rate limit, so that only the concurrency and the external shop's response time
+        // determine the request rate.
         let limits = ProviderLimits { concurrency: 4, rate: 0, total_rate: 0 };
         let (url, secret_file, private_networks) = Default::default();
         Self { kind: ExternalKind::WooCommerce, url, secret_file, limits, private_networks }
@@ -150,7 +151,8 @@ pub struct ProviderLimits {
 }
 
 impl ProviderLimits {
-    /// For a provider that publishes no limits: 500 payments a second if each takes a second.
+    /// The limits for a provider that publishes none. They allow about 500 payments a second if each
+    /// takes a second.
     pub(super) const UNPUBLISHED: Self = Self { concurrency: 512, rate: 0, total_rate: 0 };
     /// <https://docs.stripe.com/rate-limits>
     const STRIPE: Self = Self { concurrency: 100, rate: 25, total_rate: 100 };
@@ -254,10 +256,10 @@ impl fmt::Display for ProviderUrl {
     }
 }
 
-/// Why the providers cannot be asked as the settings say.
+/// Why the payment providers cannot be set up from the settings.
 #[derive(Debug, thiserror::Error)]
 pub enum PaymentSetupError {
-    /// A setting has no effect with the others.
+    /// A setting conflicts with the other payment settings, so it would have no effect.
     #[error("{key}: {what}")]
     Contradiction {
         /// The setting.
@@ -268,17 +270,17 @@ pub enum PaymentSetupError {
     /// The file with a secret cannot be used.
     #[error("{key}")]
     File {
-        /// The setting that names it.
+        /// The setting that gives the file's path.
         key: &'static str,
         /// Why the file cannot be used.
         source: KeyError,
     },
-    /// The file with a secret holds something else.
+    /// A secret file does not contain the expected kind of secret.
     #[error("{key}: the file must hold {expected}")]
     Secret {
-        /// The setting that names it.
+        /// The setting that gives the file's path.
         key: &'static str,
-        /// What is expected.
+        /// What the file must contain.
         expected: &'static str,
     },
     /// There are no certificate authorities to verify a provider's certificate.

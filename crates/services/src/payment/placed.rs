@@ -11,7 +11,7 @@ use firstcome_storage::query::{Direction, OrderFilter};
 
 use crate::order_archive::{self, ReadError};
 
-/// Orders that are read at once.
+/// The number of orders that are read in one batch.
 const ORDERS_AT_ONCE: usize = 500;
 
 /// Calls `visit` for each order that was placed in `period`. An order that is archived meanwhile may be

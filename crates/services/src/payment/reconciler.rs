@@ -36,13 +36,14 @@ use crate::order_archive;
 
 /// How often the leader looks for a day to compare.
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long it waits when a provider did not answer.
+/// How long the reconciler waits after a payment provider did not respond.
 const PAUSE: Duration = Duration::from_mins(1);
 /// A day is reconciled automatically this long after its end, when its payments have settled.
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
 /// How many days back a missed reconciliation is made up automatically.
 const DAYS_BACK: u32 = 7;
-/// Days that staff may ask for at once; others wait.
+/// The most days that are taken at once from those that staff requested, or from those that must be
+/// reconciled after a restore. Further days wait for a later pass.
 const WANTED_MAX: usize = 100;
 
 /// Reconciles orders with the providers' transaction lists while its node leads.
@@ -149,7 +150,8 @@ impl Reconciler {
             days.extend(owed);
             let first = rows.orders(OrderFilter::default(), Direction::Ascending, None, 1).items;
             let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
-            // With an archive, the oldest order in the rows does not show when the shop began.
+            // Once orders have been archived, the oldest remaining order no longer shows the shop's
+            // first day, so do not use it as a lower bound.
             let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
             let today = Reconciliation::day_of(now.plus(-SETTLED_MS));
             let over = today.saturating_sub(DAYS_BACK).max(first)..today;
@@ -211,8 +213,8 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Compares a charge with the orders that have it as the reference of a transfer. Returns `None` if
-    /// they agree.
+    /// Compares the provider's charge `name` with the orders in which staff recorded it as a bank
+    /// transfer, with `name` in the reference. Returns `None` if the amounts agree.
     async fn compare_with_transfers(
         &self,
         provider: Provider,
@@ -235,8 +237,8 @@ impl Reconciler {
         Ok(Some(Finding { difference, provider_ref: name, payment: first.id.payment(), there }))
     }
 
-    /// Reads the orders that may have taken the place of those of these payments. Reads none if every
-    /// payment has its order.
+    /// Reads the orders that staff may have re-entered to replace the lost orders of `payments`. Reads
+    /// nothing if every payment still has its order.
     async fn reentered_orders(
         &self,
         payments: &BTreeMap<String, PaymentId>,
@@ -373,7 +375,8 @@ impl Reconciler {
     async fn propose(&self, action: Action) -> Result<(), ReconcileError> {
         let name = action.name();
         match self.node.propose(Command::by_node(action)).await?.outcome {
-            // Money for an archived order stays a finding, for staff to refund.
+            // An archived order cannot record the money, so the difference stays in the report for staff
+            // to refund.
             Outcome::Done(_) | Outcome::Refused(Refusal::Archived) => Ok(()),
             Outcome::Refused(refusal) => Err(ReconcileError::Refused(name, refusal)),
         }

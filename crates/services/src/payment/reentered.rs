@@ -17,13 +17,15 @@ use firstcome_secrets::keys::Keys;
 use super::placed::visit_orders;
 use crate::order_archive::ReadError;
 
-/// An order whose transfers have some word in their references.
+/// An order that claims a provider's payment: the references of some of its bank transfers contain a
+/// given word, such as that payment's id.
 pub(crate) struct Claimant {
     pub(crate) id: OrderId,
     /// The order's number, or its id if it has none.
     pub(crate) name: String,
     pub(crate) placed_at: Millis,
-    /// The sum of those transfers, less what the order has paid back.
+    /// The sum of the order's transfers with that word in their reference, minus what the order has
+    /// refunded.
     pub(crate) held: i64,
 }
 
@@ -85,12 +87,12 @@ impl ReenteredOrders {
         }
     }
 
-    /// Returns the orders with a transfer that has this id of a payment in its reference.
+    /// Returns the orders that have a bank transfer whose reference contains the provider's payment id.
     pub(crate) fn claimants(&self, provider_ref: &str) -> Vec<&Claimant> {
         self.by_word.get(provider_ref).into_iter().flat_map(BTreeMap::values).collect()
     }
 
-    /// Returns every word of every reference.
+    /// Returns every word that occurs in the reference of an indexed order's bank transfer.
     pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
         self.by_word.keys().map(String::as_str)
     }

@@ -1,4 +1,4 @@
-//! Says what to change after a connection's test has failed.
+//! Advice on what to change after a test of the connection to a payment provider has failed.
 
 use firstcome_domain::payment::Provider;
 
@@ -11,7 +11,8 @@ pub(super) const CREATE_REFUSED: &str = "create_refused";
 pub(super) const CLIENT_KEY_REFUSED: &str = "client_key_refused";
 pub(super) const CLIENT_KEY_FOREIGN: &str = "client_key_of_other_account";
 
-/// Explains a failed call of a test, with its remedy and the provider's own words.
+/// Describes a provider call that failed during a connection test: how to fix it, and the provider's own
+/// error message.
 pub(super) fn failure(provider: Provider, permit: &Permit<'_>, error: &CallError) -> TestFailure {
     let remedy = match error.code {
         "secret_key_refused" => "refuses the secret key: copy it again from its dashboard",

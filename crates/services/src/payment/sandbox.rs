@@ -23,13 +23,13 @@ use super::gateway::{
 };
 use crate::payment::seeded;
 
-/// Every token.
+/// All sandbox payment tokens. Each selects a simulated behaviour.
 pub const TOKENS: [&str; 6] =
     ["ok", "declined", "timeout_then_ok", "unknown", "late_webhook", "duplicate_webhook"];
 
-/// How long nobody can tell what became of a payment with the token `unknown`.
+/// How long the outcome of a simulated payment with the token `unknown` stays unknown.
 const UNKNOWN_MS: i64 = 30 * 60 * 1_000;
-/// How long after the end of its order money with the token `late_webhook` arrives.
+/// How long after its order has ended a simulated payment with the token `late_webhook` arrives.
 const LATE_MS: i64 = 60 * 1_000;
 
 const TIMEOUT: CallError = CallError { code: "timeout", kind: Failure::Unknown };

@@ -1,4 +1,4 @@
-//! The wrong code of the seeded bugs of payments. None of it runs unless a test arms its bug.
+//! Deliberately wrong payment code for seeded bugs. None of it runs unless a test enables the bug.
 
 use firstcome_fault::{Bug, armed};
 use uuid::Uuid;

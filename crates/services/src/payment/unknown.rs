@@ -12,19 +12,20 @@ use uuid::Uuid;
 use super::Providers;
 use super::gateway::{CallError, ChargeList, ChargeRecord};
 
-/// Days back that are compared after a restore. A backup of an empty shop has the log time 1970.
+/// The most past days that are reconciled after a restore. The cap is needed because a backup of an
+/// empty shop has a log time in 1970.
 pub(super) const RESTORED_DAYS_MAX: u32 = 366;
 /// The provider's clock may be this far behind the shop's.
 const CLOCK_SLACK_MS: i64 = 10 * 60_000;
 
-/// Money of a buyer that no order accounts for.
+/// A buyer's payment that a provider holds, and for which the shop has no order.
 #[derive(Clone, PartialEq, Eq)]
 pub struct UnknownPayment {
-    /// Who holds it.
+    /// The provider that holds the money.
     pub provider: Provider,
     /// The order that was lost.
     pub order: OrderId,
-    /// The provider's id for it.
+    /// The provider's id for the payment.
     pub provider_ref: String,
     /// The number of the lost order, if the provider has it.
     pub order_number: Option<String>,
@@ -49,13 +50,13 @@ pub(super) fn placed_at(order: OrderId) -> Option<Millis> {
     Some(Millis::new(i64::try_from(seconds).ok()? * 1_000))
 }
 
-/// Why a payment was not given back. Each holds a code.
+/// Why a payment could not be refunded, or its authorisation canceled. Each variant holds an error code.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GiveBackError {
     /// The provider has refused, so the money is still there.
     #[error("{0}")]
     Refused(String),
-    /// There is no answer, so the money may have gone back.
+    /// The provider did not respond, so the refund may or may not have been made.
     #[error("{0}")]
     Unanswered(&'static str),
 }
@@ -98,7 +99,8 @@ impl Providers {
                 let kept = if is_only_authorized {
                     charge.kept
                 } else {
-                    // A list may lack refunds of later days.
+                    // Fetch the charge itself, because the provider's list may omit refunds that were
+                    // made on later days.
                     let record =
                         gateway.charge_record(&permit, &provider_ref).await.map_err(code)?;
                     record.as_ref().map(ChargeRecord::after_chargeback)

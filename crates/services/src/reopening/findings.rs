@@ -1,4 +1,4 @@
-//! What stands between a restored shop and its reopening.
+//! The findings about a restored shop, and the obstacles that keep it from reopening.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -27,13 +27,14 @@ const NO_BUCKET: &str = "no bucket shows what came after that time, and an old h
                          not close: see `firstcome manual runbook/restore#if-you-had-no-bucket`";
 const OWN_FILES_ONLY: &str = "this is a copy for a rehearsal, so it was not compared with the real shop's files in the bucket";
 
-/// What is known of the bucket that the old hosts have used.
+/// What is known about the backup bucket that the shop used before the restore.
 pub enum BucketState {
-    /// The shop has none.
+    /// The shop has no backup bucket.
     Absent,
-    /// It could not be searched or claimed, so it may have later orders. This holds the warning.
+    /// The bucket could not be searched, or claimed for the restored shop, so it may hold orders from
+    /// after the restore point. The string is the warning to show.
     Unread(String),
-    /// It has these changes beyond the restored point.
+    /// The bucket was searched, and holds these changes from after the restore point.
     Read(LaterChanges),
 }
 
@@ -60,7 +61,7 @@ impl BucketState {
     }
 }
 
-/// A reason to reopen only by force.
+/// A problem that keeps a restored shop closed unless the operator forces the reopening.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Obstacle {
     /// A stable name for programs.
@@ -69,9 +70,10 @@ pub struct Obstacle {
     pub detail: String,
 }
 
-/// A draw that was due in the lost time, and has no result in the restored data.
+/// A draw that was due in the period that the restore lost, and has no result in the restored data. It
+/// may already have been drawn.
 pub struct DoubtfulDraw {
-    /// The whole sale.
+    /// The draw's sale, or the parent sale if the draw is for variants.
     pub sale: Arc<Sale>,
     /// How many entries the restored data has.
     pub entries: u32,
@@ -86,13 +88,14 @@ pub struct Findings {
     pub(super) point: RestorePoint,
     /// The sales that the restore paused, and that can be resumed.
     pub sales: Vec<Arc<Sale>>,
-    /// The products and variants that the restore withdrew, parents first.
+    /// The products and variants that the restore took off sale, parent products first.
     pub products: Vec<Arc<Product>>,
     /// The draws among `sales` that may already have been drawn.
     pub draws: Vec<DoubtfulDraw>,
     /// The payments that have no order.
     pub unknown_payments: Vec<UnknownPayment>,
-    /// The same for payments that are only authorised. They do not keep the shop closed.
+    /// The payments without an order that are only authorised, not captured. They do not keep the shop
+    /// closed.
     pub authorized_payments: Vec<UnknownPayment>,
     /// How the orders that staff have entered again differ from their payments.
     mismatches: Vec<String>,
@@ -100,14 +103,16 @@ pub struct Findings {
     recorded_refunds: Vec<String>,
     /// What the bucket has beyond the restored point.
     pub bucket: BucketState,
-    /// The providers that could not be asked or are not reconciled yet, and old nodes that still run.
+    /// The obstacles from providers that could not be queried or are not reconciled yet, and from nodes
+    /// of the old cluster that still run.
     pub(super) unchecked: Vec<Obstacle>,
     /// The warnings about payments.
     warnings: Vec<String>,
 }
 
 impl Findings {
-    /// Reads what the rows say at the log time `now`. Returns `None` unless the shop is on hold.
+    /// Builds the findings that need only the stored rows, at the log time `now`. Returns `None` unless
+    /// the shop is on hold after a restore.
     pub(super) fn of_rows(rows: &ReadView, now: Millis) -> Option<Self> {
         let restored_to = rows.get::<Restored>(())?.to;
         let unknown = RestorePoint {
@@ -145,7 +150,8 @@ impl Findings {
     /// with.
     pub(super) fn add_unknown(&mut self, payments: &[UnknownPayment], orders: &ReenteredOrders) {
         let comparison = Comparison { payments, orders, restored_to: self.restored_to };
-        // If a provider has not answered, its payments would seem to be missing.
+        // Look for transfer references that match no payment only if nothing is unchecked. If a provider
+        // has not responded, all its payments would seem to be missing.
         if self.unchecked.is_empty() {
             self.mismatches = comparison.stray_references();
         }
@@ -219,13 +225,15 @@ impl Findings {
         }
     }
 
-    /// Records what the bucket has. The lost time lasts at least until its latest change.
+    /// Records the changes that the backup bucket holds from after the restore point, and extends the
+    /// lost period to the latest of them.
     pub(super) fn set_later(&mut self, later: LaterChanges) {
         self.point.lost_until = self.point.lost_until.max(later.until.unwrap_or_default());
         self.bucket = BucketState::Read(later);
     }
 
-    /// Finds the draws that were due in the lost time.
+    /// Finds the draws that were due in the period that the restore lost, and so may already have been
+    /// drawn.
     pub(super) fn find_draws(&mut self, rows: &ReadView) {
         let doubtful = |sale: &Arc<Sale>| {
             if sale.extra.admission.draw.is_none() || sale.opens_at > self.point.lost_until {
@@ -239,7 +247,8 @@ impl Findings {
                 Some(DoubtfulDraw {
                     sale: Arc::clone(sale),
                     entries: lists.iter().flatten().map(|it| it.entries).sum(),
-                    // A list closes at the opening, and the data has everything until the restored time.
+                    // A draw's list of entries is final once the sale opens, so the restored data has
+                    // the whole list if the sale opened by the restore point.
                     is_list_final: sale.opens_at <= self.restored_to,
                 })
             }
@@ -247,7 +256,7 @@ impl Findings {
         self.draws = self.sales.iter().filter_map(doubtful).collect();
     }
 
-    /// Returns every reason to reopen only by force.
+    /// Returns all obstacles that keep the shop closed unless the reopening is forced.
     pub fn obstacles(&self) -> Vec<Obstacle> {
         self.obstacles_after(|_| false)
     }
@@ -308,7 +317,8 @@ impl Obstacle {
         Self { code: "provider_failed", detail }
     }
 
-    /// Returns the obstacle to refunds while the bucket could not be read.
+    /// Returns the obstacle that blocks refunds while the backup bucket cannot be read, because it may
+    /// hold the orders of payments that seem to have none.
     pub fn bucket_unread() -> Self {
         let detail = "the bucket could not be read, and may have the orders of payments that seem to have \
                       none: repair it before you refund them, or force it";

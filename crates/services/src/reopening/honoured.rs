@@ -7,7 +7,7 @@ use firstcome_i18n::Locale;
 use crate::payment::UnknownPayment;
 use crate::payment::reentered::{Claimant, ReenteredOrders};
 
-/// What Stripe's ids begin with. Those of Toss cannot be told from a bank's reference.
+/// The prefixes of Stripe's payment ids. Toss's ids cannot be distinguished from a bank's reference.
 const STRIPE_PREFIXES: [&str; 3] = ["pi_", "ch_", "py_"];
 
 /// What staff have done about a payment whose order was lost.
@@ -18,7 +18,8 @@ pub(super) enum PaymentMatch {
     Recorded,
     /// Staff had recorded the payment before the restore point.
     RecordedEarlier,
-    /// They have entered its order, but the two disagree. The text says how.
+    /// Staff have re-entered the payment's order, but the order and the payment disagree. The text says
+    /// how.
     Mismatched(String),
 }
 
@@ -67,7 +68,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Returns the number of the order that a payment was made for, if that was entered again without it.
+    /// Returns the order number of `payment`, if staff have re-entered that order without recording the
+    /// payment in it.
     fn order_without_its_payment<'p>(&self, payment: &'p UnknownPayment) -> Option<&'p str> {
         let number = payment.order_number.as_deref()?;
         let order = self.orders.live_order(number)?;
@@ -79,7 +81,8 @@ impl Comparison<'_> {
         if has_money && !has_one { Some(number) } else { None }
     }
 
-    /// Describes each new reference that looks like an id at Stripe, and is not that of a lost payment.
+    /// Describes each transfer reference in an order placed since the restore point that looks like a
+    /// Stripe id, but matches no lost payment.
     pub(super) fn stray_references(&self) -> Vec<String> {
         let mut strays = Vec::new();
         for word in self.orders.words() {

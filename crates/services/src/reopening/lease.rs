@@ -1,7 +1,9 @@
-//! The right to run the one attempt at a reopening, which is kept in the log.
+//! The lease that lets only one attempt to reopen a restored shop run at a time. It is stored in the
+//! log.
 //!
-//! An attempt renews its lease every second. If it stops, the leader aborts it, and deletes what it
-//! has written to the bucket. Below feature level 7 nothing is stored, and every step is granted.
+//! An attempt renews its lease every second. If the renewals stop, the leader aborts the attempt and
+//! deletes what it wrote to the backup bucket. Below feature level 7 nothing is stored, and every step
+//! is allowed.
 
 use std::time::Duration;
 
@@ -14,13 +16,13 @@ use tokio::time::sleep;
 const RENEWAL_PERIOD: Duration = Duration::from_secs(1);
 /// A lease that was not renewed for this long counts as abandoned.
 pub(super) const EXPIRY_TIME: Duration = Duration::from_secs(5);
-/// How often an attempt looks whether the one before it has ended.
+/// How often a new attempt to reopen checks whether the previous attempt has ended.
 const WAIT_PERIOD: Duration = Duration::from_millis(100);
 
 /// The lease of one attempt.
 pub(super) struct Lease<'a> {
     node: &'a Node,
-    /// `None` if the feature level stores no progress.
+    /// The id of the attempt, or `None` if the feature level is too old to store a reopening's progress.
     attempt: Option<u64>,
 }
 
@@ -43,7 +45,8 @@ impl<'a> Lease<'a> {
         }
     }
 
-    /// Returns the lease of a stored attempt, so that the leader can finish what it has left.
+    /// Returns the lease of the attempt that is stored in `row`, so that the leader can finish that
+    /// attempt's remaining work.
     pub(super) const fn of_row(node: &'a Node, row: &Reopening) -> Self {
         Self { node, attempt: Some(row.attempt) }
     }

@@ -1,5 +1,6 @@
-//! The leader finishes what a reopening has left: it cleans up after an attempt that was abandoned,
-//! makes a comparison that was left out, and completes the refunds that were recorded.
+//! The leader finishes the work that is left after an attempt to reopen a restored shop. It cleans up
+//! after an abandoned attempt, makes a skipped comparison with the backup bucket, and completes the
+//! recorded refunds.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -20,7 +21,8 @@ use super::{Reopener, findings};
 use crate::backup::{BackupError, Backups, ClaimState};
 use crate::payment::Providers;
 
-/// The condition of a leader that has found lost orders, below feature level 7.
+/// The name of the alarm condition that the leader sets, below feature level 7, when it finds that a
+/// restore has lost orders.
 pub(crate) const ORDERS_LOST: &str = "orders_lost";
 
 /// How often the leader looks for something to finish.
@@ -28,14 +30,15 @@ const PERIOD: Duration = Duration::from_millis(250);
 /// The pause after a failure. It doubles up to the maximum, because a bucket may be gone for good.
 const RETRY_MIN: Duration = Duration::from_millis(500);
 const RETRY_MAX: Duration = Duration::from_secs(30);
-/// How often a running job checks that the row still asks for it.
+/// How often running work checks that the stored `Reopening` row still calls for it.
 const WATCH_PERIOD: Duration = Duration::from_millis(20);
 /// How long lost orders raise an alarm. Nothing tells the shop when staff have dealt with them.
 const LOST_ALARM_MS: i64 = 24 * 3_600_000;
 const LOST_ALARM: &str = "the bucket has changes from after the restored point that this shop lacks, \
                           so paid orders may be missing, and their units may be sold again";
 
-/// Returns an alarm text if a late comparison has found lost orders within the last day.
+/// Returns an alarm text if, within the last day, a comparison with the backup bucket after the
+/// reopening has found lost orders.
 pub(crate) fn lost_orders_alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let row = rows.get::<Reopening>(())?;
     let is_recent = now < row.row.updated.now.plus(LOST_ALARM_MS);
@@ -49,7 +52,7 @@ pub(crate) fn lost_orders_alarm(rows: &ReadView, now: Millis) -> Option<String> 
 /// The result of comparing the data with the bucket after the shop has reopened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Comparison {
-    /// It must be repeated later.
+    /// The comparison had no definite result, and must be repeated later.
     Undecided,
     NothingLost,
     OrdersLost,
@@ -68,7 +71,8 @@ pub(crate) async fn finish_reopenings(
 }
 
 impl Reopener<'_> {
-    /// Does what the row asks for, and starts anew whenever the row changes.
+    /// Does the work that the stored `Reopening` row calls for, and starts over whenever that row
+    /// changes.
     async fn follow_row(&self) {
         let read = || {
             if !self.node.is_leader() || self.node.is_in(Mode::Stale) {
@@ -100,7 +104,8 @@ impl Reopener<'_> {
         }
     }
 
-    /// Takes the next step for a row, and retries until that has changed it.
+    /// Takes the next step of the reopening that is stored in `row`, and retries with backoff. The
+    /// caller cancels this once the row changes.
     async fn advance(&self, row: &Reopening) {
         // Wait for the lease to expire, unless it predates this process and so has long gone unrenewed.
         if row.stage.is_running() && row.row.updated.revision > self.node.revision_at_start() {
@@ -134,7 +139,8 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Makes the late comparison below feature level 7, where only this process knows of it.
+    /// Makes the comparison with the backup bucket that a reopening skipped, below feature level 7. At
+    /// those levels no row records that it is pending, so only this process knows.
     async fn compare_without_row(&self) {
         let is_owed = &self.backups.owes_comparison;
         let mut alarm_ends_at = None;
@@ -159,8 +165,9 @@ impl Reopener<'_> {
         }
     }
 
-    /// Makes the comparison that a reopening has left out. The shop has sold since, so it stays open
-    /// whatever the result. `restored_to` is the restored log time, if that is known.
+    /// Searches the backup bucket for lost orders, which the reopening skipped. The shop has been
+    /// selling since, so it stays open whatever the result. `restored_to` is the log time of the restore
+    /// point, if it is known.
     async fn compare_late(&self, restored_to: Option<Millis>) -> Result<Comparison, BackupError> {
         if armed(Bug::ComparisonForgotten) {
             return Ok(Comparison::NothingLost);
@@ -170,7 +177,8 @@ impl Reopener<'_> {
         let Some(point) = node.read(|rows| rows.get::<RestorePoint>(()))? else {
             return Ok(Comparison::NothingLost);
         };
-        // An old host can upload changes until our claim is in the bucket, so search only after that.
+        // A host of the old cluster can upload changes until the bucket has our claim, the file that
+        // names this cluster as current. So search only after that.
         let claims = present.with_short_retries().claims().await?;
         if claims.state_of(node.incarnation()) != ClaimState::Current {
             return Ok(Comparison::Undecided);
@@ -189,7 +197,8 @@ impl Reopener<'_> {
         Ok(Comparison::NothingLost)
     }
 
-    /// Finishes the recorded refunds of a shop that was opened by force in spite of them.
+    /// Completes the refunds that a reopening had recorded, but that were still unfinished when the shop
+    /// was forced open.
     async fn follow_refunds(&self) {
         let has_work = |rows: &ReadView| !findings::recorded_refunds(rows).is_empty();
         let mut pause = RETRY_MIN;

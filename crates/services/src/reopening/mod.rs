@@ -64,7 +64,8 @@ pub struct Choices {
     pub provider_refs: Option<Vec<String>>,
     /// Whether to resume the sales and offer the products that the restore stopped.
     pub resumes: bool,
-    /// The doubtful draws that may be drawn. The sales of the others stay paused.
+    /// The sales whose draws may run, although they may already have been drawn in the period that the
+    /// restore lost. Other sales with such a draw stay paused.
     pub draws: Vec<SaleId>,
 }
 
@@ -107,7 +108,7 @@ pub enum ReopenError {
     Obstacles(Vec<Obstacle>),
     /// The attempt has lost its lease, as after a long stall of its node.
     Interrupted,
-    /// The node cannot read or decide.
+    /// The node cannot read its state or commit a command.
     Node(Failure),
 }
 
@@ -122,11 +123,11 @@ impl From<Failure> for ReopenError {
 pub struct Reopener<'a> {
     /// The node that serves the request.
     pub node: &'a Node,
-    /// Its keys, with the keyring loaded.
+    /// The node's keys, with the keyring loaded.
     pub keys: &'a Keys,
-    /// Its payment providers.
+    /// The node's payment providers.
     pub providers: &'a Providers,
-    /// Its backups.
+    /// The node's backup service.
     pub backups: &'a Backups,
 }
 
@@ -135,8 +136,8 @@ impl Reopener<'_> {
     /// reconciliation. Returns `None` if the shop is not on hold after a restore.
     pub async fn plan(&self, patience: Duration) -> Result<Option<Findings>, Failure> {
         self.node.linearize().await?;
-        // If this plan has obstacles, the operator may restore anew at once. The claim of an earlier
-        // attempt should be gone by then.
+        // If this plan shows obstacles, the operator may restore again at once. So first wait until the
+        // leader has removed any claim that an earlier attempt left in the backup bucket.
         let deadline = Instant::now() + CLEANUP_TIME;
         while self.has_unfinished_attempt()? && Instant::now() < deadline {
             sleep(PERIOD).await;
@@ -144,8 +145,9 @@ impl Reopener<'_> {
         self.inspect(patience).await
     }
 
-    /// Does everything but release the hold, which the caller must do next. `actor` is the admin who
-    /// asked. Waits for any attempt that is already running, and does nothing if the shop is open.
+    /// Prepares the reopening of a restored shop, except for ending the hold, which the caller must do
+    /// next. `actor` is the admin who asked. Waits for any attempt that is already running, and does
+    /// nothing if the shop is open.
     pub async fn prepare(
         &self,
         choices: &Choices,
@@ -213,7 +215,8 @@ impl Reopener<'_> {
         Ok(done)
     }
 
-    /// Asks the providers and the bucket.
+    /// Checks the restored data against the payment providers and the backup bucket, and returns the
+    /// findings.
     async fn inspect(&self, patience: Duration) -> Result<Option<Findings>, Failure> {
         let node = self.node;
         let deadline = Instant::now() + patience;
@@ -229,8 +232,8 @@ impl Reopener<'_> {
             found.unchecked.push(Obstacle::second_shop(&why));
         }
 
-        // The providers come first. Any payment that they list was uploaded before it was taken, so a
-        // search that begins now finds its order.
+        // Search the bucket only after querying the providers. An order is uploaded before its payment
+        // is taken, so this search finds the order of every payment that they listed.
         if let Some(bucket) = self.old_bucket() {
             if let Err(error) = self.search(&bucket, &mut found).await {
                 found.bucket = BucketState::failing(&bucket, &error);
@@ -248,7 +251,8 @@ impl Reopener<'_> {
         Ok(Some(found))
     }
 
-    /// Records in `found` the payments that have no order, or why they cannot be told.
+    /// Records in `found` the providers' payments that have no order, and an obstacle for each check
+    /// that fails.
     async fn find_unknown_payments(&self, found: &mut Findings) {
         let mut payments = Vec::new();
         for provider in self.card_providers() {
@@ -266,7 +270,8 @@ impl Reopener<'_> {
         }
     }
 
-    /// Claims the bucket, unless it could not be read. If that fails, the bucket counts as unread.
+    /// Claims the backup bucket for the restored shop, which fences off the old hosts. Does nothing if
+    /// the bucket could not be read. If claiming fails, the bucket counts as unread.
     async fn fence(&self, found: &mut Findings, choices: &Choices) -> Result<(), Failure> {
         let Some(bucket) = self.old_bucket() else { return Ok(()) };
         if !matches!(found.bucket, BucketState::Read(_)) {
@@ -279,7 +284,8 @@ impl Reopener<'_> {
         self.node.read(|rows| found.find_draws(rows))
     }
 
-    /// Uploads a backup, writes the next claim, and searches the old history once more.
+    /// Uploads a backup, writes the claim that marks this cluster as the bucket's current owner, and
+    /// searches the bucket for lost changes once more.
     async fn claim(
         &self,
         bucket: &SharedBucket,
@@ -287,8 +293,8 @@ impl Reopener<'_> {
         choices: &Choices,
     ) -> Result<(), BackupError> {
         let node = self.node;
-        // Below level 6, write a claim only if the bucket already has one from a lost shop that
-        // was upgraded.
+        // Below feature level 6, claim the bucket only if it already holds a claim, written by the lost
+        // cluster after an upgrade.
         if !node.level().has(Feature::BucketHistory) && bucket.claims().await?.current().is_none() {
             return Ok(());
         }
@@ -335,7 +341,8 @@ impl Reopener<'_> {
         if obstacles.is_empty() { Ok(()) } else { Err(ReopenError::Obstacles(obstacles)) }
     }
 
-    /// Records how long the lost time has lasted, and the payments that the operator chose to keep.
+    /// Stores the end of the period that the restore lost, and the payments without an order that the
+    /// operator chose not to refund.
     async fn record_point(&self, found: &Findings, choices: &Choices) -> Result<(), Failure> {
         if !self.node.level().has(Feature::Reopening) {
             return Ok(());
@@ -354,7 +361,8 @@ impl Reopener<'_> {
     async fn abort(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
         lease.report(ReopeningStep::Abort).await?;
         self.node.linearize().await?;
-        // If another attempt has taken over the lease, the claim belongs to it and must stay.
+        // If another attempt has taken over the lease, the claim in the backup bucket belongs to that
+        // attempt and must stay.
         if lease::is_held(self.node)? {
             return Ok(());
         }
@@ -397,7 +405,7 @@ impl Reopener<'_> {
         providers
     }
 
-    /// Returns the bucket that the old hosts have used, if there is one.
+    /// Returns the backup bucket that the shop used before the restore, if there is one.
     fn old_bucket(&self) -> Option<SharedBucket> {
         let present = self.backups.shared()?;
         Some(present.left().unwrap_or(&present).with_short_retries())

@@ -1,7 +1,8 @@
-//! Gives back the payments whose orders a restore has lost.
+//! Refunds the payments whose orders a restore has lost.
 //!
-//! From feature level 7 on, each refund is recorded before the provider is called. A recorded refund is
-//! decided: the next attempt or the leader finishes it, and only the provider's answer ends it.
+//! From feature level 7 on, each refund is recorded in the log before the provider is called. A recorded
+//! refund cannot be taken back: the next attempt to reopen, or the leader, finishes it, and it stays
+//! pending until the provider responds.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::command::{LostPaymentClose, UnknownPaymentRefund};
@@ -41,8 +42,8 @@ impl Reopener<'_> {
         Ok(refunds)
     }
 
-    /// Refunds a payment or cancels its authorisation, and has its buyer told. `actor` is the admin who
-    /// asked for that.
+    /// Refunds a payment or cancels its authorisation, and queues a mail to its buyer. `actor` is the
+    /// admin who requested the refund.
     pub(super) async fn give_back(
         &self,
         payment: &UnknownPayment,

@@ -8,7 +8,8 @@ use firstcome_raft::Failure;
 use super::{Choices, Findings, Prepared, Reopener};
 
 impl Reopener<'_> {
-    /// Offers the products and resumes the sales that the restore stopped. Nothing is sold yet.
+    /// Puts the products that the restore withdrew back on sale, and resumes the sales that it paused.
+    /// Nothing is sold until the shop's hold ends.
     pub(super) async fn resume(
         &self,
         found: &Findings,
@@ -18,7 +19,8 @@ impl Reopener<'_> {
     ) -> Result<(), Failure> {
         let node = self.node;
         for id in found.products.iter().map(|it| it.id) {
-            // Offering a parent changes the versions of its variants.
+            // Read each product's current version, because putting a parent product back on sale changes
+            // the versions of its variants.
             node.linearize().await?;
             let if_version =
                 node.read(|rows| rows.get::<Product>(id))?.map_or(0, |it| it.row.version);

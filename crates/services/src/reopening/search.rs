@@ -11,7 +11,7 @@ use futures_util::{StreamExt as _, stream};
 
 use crate::backup::{BackupError, ClaimState, ListedBackup, SharedBucket, reach};
 
-/// If more files than this would have to be read, the changes count as unknown.
+/// The most log files that a search reads. The changes in any older files count as unknown.
 const READ_FILES_MAX: usize = 500;
 const PARALLEL_READS: usize = 16;
 
@@ -21,23 +21,26 @@ const PARALLEL_READS: usize = 16;
 pub struct LaterChanges {
     /// The address of the bucket.
     pub bucket_url: String,
-    /// The time of the latest one, or `None` if there are none.
+    /// The time of the latest change that the restored data lacks, or `None` if there is none.
     pub until: Option<Millis>,
-    /// How many of them are about orders or money, not counting those that were given up on purpose.
+    /// The number of lost changes that concern orders or money, except those that the restore left out
+    /// on purpose.
     pub of_orders: u64,
-    /// How many of those were given up on purpose. A file that cannot be read counts as one.
+    /// The number of changes to orders or money that the restore left out on purpose. An unreadable file
+    /// counts as one change.
     pub left_out: u64,
-    /// Whether the current history is not the one that the data came from, nor this one.
+    /// Whether the shop was reopened elsewhere: the bucket's current history is neither this cluster's
+    /// nor the one that the restored data came from. Each restore starts a new history.
     pub is_reopened_elsewhere: bool,
-    /// Whether some could not be read, so that they may be about orders too.
+    /// Whether some later changes could not be read, so that they may also concern orders.
     pub has_unknown: bool,
     /// Whether a read has failed for a temporary reason, so that another search may know more.
     pub(super) is_incomplete: bool,
-    /// Whether another history has claimed the bucket after this one.
+    /// Whether another restored cluster has claimed the backup bucket after this cluster did.
     pub(super) has_lost_claim: bool,
 }
 
-/// One search by a restored shop.
+/// One search of the backup bucket for the changes that a restore has lost.
 pub(super) struct LostChangeSearch<'a> {
     pub(super) node: &'a Node,
     pub(super) bucket: &'a SharedBucket,
@@ -47,8 +50,9 @@ pub(super) struct LostChangeSearch<'a> {
 }
 
 impl LostChangeSearch<'_> {
-    /// Searches the history that the data came from, and the one that was current before this one. Fails
-    /// if a list fails. A file that cannot be read counts as unknown changes.
+    /// Searches two of the bucket's histories for lost changes: the one that the restored data came
+    /// from, and the one that was current before this cluster's. Fails if the bucket cannot be listed.
+    /// An unreadable file counts as unknown changes.
     pub(super) async fn run(&self) -> Result<LaterChanges, BackupError> {
         let own = self.node.incarnation();
         let claims = self.bucket.claims().await?;
@@ -59,7 +63,8 @@ impl LostChangeSearch<'_> {
         let predecessor = claimants.rfind(|incarnation| *incarnation != own).or(base);
         let mut histories: BTreeSet<u32> = base.into_iter().chain(predecessor).collect();
         if claims.histories.is_empty() {
-            // Without claims, a restore would take the newest history that has a backup.
+            // If no cluster has claimed the bucket, a restore would pick the newest history that has a
+            // backup, so search that one too.
             let others = backups.iter().map(|backup| backup.id.incarnation);
             histories.extend(others.filter(|incarnation| *incarnation != own).max());
         }
@@ -140,7 +145,8 @@ impl LostChangeSearch<'_> {
         Ok(())
     }
 
-    /// Reads the newest of these sorted files. The older ones may have been given up on purpose.
+    /// Reads the newest `READ_FILES_MAX` of the sorted log files in `log`. The restore may have left out
+    /// the older ones on purpose.
     async fn read_files(&self, incarnation: u32, mut log: Vec<FileName>) -> Contents {
         let mut contents = Contents::default();
         let mut read = Vec::new();

@@ -51,12 +51,13 @@ const REPLY_BYTES_MAX: usize = 16 << 10;
 /// The timeout for reading the body of an endpoint's response.
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// What sends events from this node, to addresses that it may reach.
+/// Sends webhook events from this node, only to IP addresses that it is allowed to reach.
 #[derive(Default)]
 pub struct WebhookSender {
-    /// Private networks in which endpoints may be.
+    /// The private networks in which webhook endpoints are allowed.
     private: Vec<IpNet>,
-    /// `None` without certificate authorities.
+    /// The TLS connector, created on first use. It is `None` if there are no trusted certificate
+    /// authorities.
     tls: OnceLock<Option<TlsConnector>>,
     attempts: Family<[(&'static str, &'static str); 1], Counter>,
 }

@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::Message;
 
-/// Log entries whose events are read at once.
+/// The number of log entries whose events are read for one page.
 const ENTRIES: usize = 20;
 
 /// An event or a notice to deliver to a webhook.
@@ -52,7 +52,8 @@ pub(super) fn page(
     let mut items = Vec::new();
     let mut known = after.revision.max(told_until).max(webhook.row.created.revision);
     while let Some(restore) = restore_after(rows, known) {
-        // The position stays: events that survived the restore may never have been delivered.
+        // The notice does not advance the webhook's position, because events that survived the restore
+        // may not have been delivered yet.
         items.push(Item { then: after, ..missed(webhook, after, restore.revision, restore, true) });
         known = restore.revision;
     }
@@ -78,7 +79,7 @@ pub(super) fn page(
         }
     }
     if let Some(next) = entries.next {
-        // Entries without events were skipped.
+        // Advance the position past the log entries that the read skipped because they have no events.
         then = then.max(EventPosition::end_of(Revision::new(next.get().saturating_sub(1))));
     }
     Page { items, then, is_last, applied: stamp.revision }

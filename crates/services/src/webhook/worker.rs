@@ -31,10 +31,11 @@ use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new events.
 const PERIOD: Duration = Duration::from_millis(50);
-/// From its first delivery on, a round lasts this long: so each webhook costs one log entry a second
-/// at most, and a crash repeats the events of a second.
+/// How long a batch of deliveries lasts, counted from its first delivery. Progress is stored once per
+/// batch, so each webhook costs at most one log entry per second, and a crash repeats only a second's
+/// events.
 const ROUND: Duration = Duration::from_secs(1);
-/// The length of a round that finds no event to send.
+/// How long a batch of deliveries lasts if it finds no event to send.
 const QUIET_ROUND: Duration = Duration::from_secs(10);
 /// A position this old is advanced even if there were no events. Otherwise retention could pass it,
 /// and it would look as if events had been missed.
@@ -64,7 +65,8 @@ impl WebhookWorker {
         Self { node, keys: keyring.keys(), keyring, sender, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before it delivers an event.
+    /// Makes this worker wait at `gate`, for the log to reach the backup bucket, before it delivers an
+    /// event.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -200,7 +202,8 @@ impl WebhookWorker {
             if page.is_last {
                 tokio::time::sleep(PERIOD).await;
             } else {
-                // Many events that are not wanted must not hold up other rounds.
+                // Yield, so that skipping many events that this webhook does not subscribe to cannot
+                // delay other webhooks.
                 tokio::task::yield_now().await;
             }
         }

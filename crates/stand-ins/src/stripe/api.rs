@@ -22,7 +22,7 @@ const MINIMUMS: [(&str, i64); 5] =
 const AMOUNT_MAX: i64 = 999_999_999_999;
 /// The prefixes of the event types that the manual tells sellers to subscribe to.
 const SUBSCRIBED: [&str; 4] = ["payment_intent.", "charge.refunded", "refund.", "charge.dispute."];
-/// The only endpoint here that a publishable key may call.
+/// The only simulated endpoint that may be called with a publishable key.
 const RETRIEVE: &str = "GET /v1/payment_intents/{id}";
 /// Each endpoint with the parameters that this stand-in knows, besides `expand`. Stripe has more.
 const ENDPOINTS: [(&str, &str); 12] = [
@@ -279,7 +279,7 @@ impl Stripe {
         let amount = params["amount"].as_i64().ok_or_else(|| absent("amount"))?;
         let currency = params["currency"].as_str().ok_or_else(|| absent("currency"))?;
         let minimum = MINIMUMS.iter().find(|(known, _)| *known == currency);
-        // This error has no code.
+        // Stripe's error for an unsupported currency has no error code.
         let (_, minimum) = minimum.ok_or_else(|| invalid(400, None, Some("currency")))?;
         if !(*minimum..=AMOUNT_MAX).contains(&amount) {
             let code = if amount < *minimum { "amount_too_small" } else { "amount_too_large" };

@@ -90,7 +90,7 @@ pub struct Stripe {
     /// The objects of each resource, such as `refunds`, oldest first.
     lists: BTreeMap<&'static str, Vec<Listed>>,
     events: Vec<Value>,
-    /// All events so far, including drained ones.
+    /// The number of events published so far, including those already drained.
     event_count: usize,
     /// The most objects on a page that lists the whole account.
     pub page_size_max: usize,

@@ -35,7 +35,7 @@ pub(super) fn client_secret(intent: &str) -> String {
 }
 
 impl Stripe {
-    /// The object with this id.
+    /// Returns the intent, charge, dispute or refund with this id as JSON, or `None` if there is none.
     pub(super) fn object(&self, id: &str) -> Option<Value> {
         let (prefix, rest) = id.split_once('_')?;
         let intent = format!("pi_{rest}");

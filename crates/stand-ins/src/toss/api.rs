@@ -230,7 +230,8 @@ impl Toss {
         }
     }
 
-    /// Transactions in a period of Korean time that includes its end.
+    /// Lists the transactions from `startDate` to `endDate` in `query`. Both are in Korean time, and the
+    /// end is inclusive.
     fn list(&self, query: &str) -> Response {
         let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
         let second = |name| query.get(name)?.get(..19).filter(|it| it.find('T') == Some(10));

@@ -160,7 +160,7 @@ impl Toss {
         let payment = &self.payments[key];
         let failure = json!({ "code": "REJECT_CARD_PAYMENT", "message": "A sentence in Korean." });
         let account = json!({ "accountNumber": "X123", "bankCode": "20", "refundStatus": "NONE" });
-        // "Virtual account" and "card".
+        // Toss names payment methods in Korean. The escaped strings mean "virtual account" and "card".
         let method = if payment.is_virtual_account {
             "\u{ac00}\u{c0c1}\u{acc4}\u{c88c}"
         } else {

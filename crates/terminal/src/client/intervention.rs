@@ -1,4 +1,4 @@
-//! Says before a write that buyers will see it as an intervention in a draw.
+//! Warns the user before a write that buyers will see as a staff intervention in a draw.
 
 use std::io::{self, IsTerminal as _};
 
@@ -6,12 +6,12 @@ use firstcome_api_types::problem::ProblemBody;
 
 use crate::output;
 
-/// What a command does if it would be an intervention.
+/// What to do if a command would count as a staff intervention in a draw.
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Interventions {
-    /// Say so, and ask at a terminal. Otherwise go ahead.
+    /// Print a warning, and ask for confirmation on a terminal. Without a terminal, continue.
     Ask,
-    /// Go ahead without a word.
+    /// Continue without a warning.
     Allow,
     /// Change nothing, and exit with 1.
     Refuse,

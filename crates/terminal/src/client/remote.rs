@@ -27,7 +27,7 @@ const TOKEN_SECONDS: u64 = 600;
 /// The user of the tokens that are generated for [`Remote::client_for_retries`].
 const RETRYING_STAFF: UserId = UserId::new(u128::MAX);
 
-/// Which node.
+/// The options that say which node to connect to.
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Node")]
 pub struct Endpoint {
@@ -50,7 +50,7 @@ pub struct Endpoint {
     interventions: Interventions,
 }
 
-/// Which node, and as which user.
+/// The options that say which node to connect to, and as which user.
 #[derive(clap::Args)]
 #[command(next_help_heading = "User")]
 pub struct Remote {
@@ -60,15 +60,15 @@ pub struct Remote {
     /// token generated from the master key.
     #[arg(long, env = "FIRSTCOME_TOKEN", hide_env_values = true, global = true)]
     token: Option<String>,
-    /// Master key to generate a token with, in spite of a session; without it
+    /// Master key file to generate a token with, even if you are logged in. Defaults to
     /// FIRSTCOME_MASTER_KEY_FILE, FIRSTCOME_MASTER_KEY or ./data/master.key.
     #[arg(long, value_name = "FILE", global = true)]
     key_file: Option<PathBuf>,
-    /// User for whom a token is generated, in spite of a session; a new one by default.
+    /// User to generate a token for, even if you are logged in. Defaults to a new user.
     #[arg(long, value_name = "usr_...", global = true, value_parser = parse::user)]
     subject: Option<UserId>,
-    /// Role of the token that is generated, in spite of a session: customer, support, operator or
-    /// admin. By default the one that the command needs.
+    /// Role to generate a token with, even if you are logged in: customer, support, operator or admin.
+    /// Defaults to the role that the command needs.
     #[arg(long = "as", value_name = "ROLE", value_parser = parse_role, global = true)]
     as_role: Option<Role>,
 }

@@ -17,7 +17,8 @@ pub(super) fn node_url(text: &str) -> Result<String, ExitError> {
     if !matches!(uri.scheme_str(), Some("http" | "https")) || url.contains(['?', '#']) {
         return Err(invalid());
     }
-    // The connector would take the scheme's port in place of one that it cannot read.
+    // Reject an invalid port here, because the HTTP connector would silently use the scheme's default
+    // port instead.
     let has_port = uri.authority().is_some_and(|it| !it.as_str().ends_with(host));
     if has_port && uri.port_u16().is_none() {
         return Err(wrong("use a port from 1 to 65535"));

@@ -36,7 +36,7 @@ impl Format {
     }
 }
 
-/// That of this process, for what prints from below a command.
+/// The output format of this process, for code that prints without access to the command's arguments.
 pub static FORMAT: OnceLock<Format> = OnceLock::new();
 
 pub fn is_json() -> bool {

@@ -1,8 +1,8 @@
 //! Tells a visitor whose browser blocks cookies why logging in cannot work.
 //!
-//! A login from a browser that sent none of our cookies is followed by one more request, which shows
-//! whether the session was kept. A login in two steps is spared that, because its first step sets a
-//! cookie. With scripts, the login page finds out before anything is typed.
+//! If a browser logs in without sending any of our cookies, one more request checks whether it kept the
+//! session cookie. A two-step login needs no such request, because its first step sets a test cookie.
+//! With JavaScript, the login page detects the problem before anything is typed.
 
 use firstcome_i18n::text;
 use maud::{Markup, html};

@@ -206,7 +206,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
 /// the version of the terms that submitting the form accepts.
 fn legal_notes(v: &Visit) -> Markup {
     let shop = &v.shop.details;
-    // In another tab, so that the form stays as it is.
+    // Open the link in a new tab, so that what was typed into the form is kept.
     let link = |page: &str, label: String| {
         html! { a href={ "/legal/" (page) } target="_blank" { (label) } }
     };

@@ -17,7 +17,8 @@ use crate::sealed_form::{self, Form};
 use crate::visit::Visit;
 use crate::{form, intent, retry_form, url};
 
-/// The hidden field with the first step. By its name, [`retry_form`] treats it as a password.
+/// The hidden field that holds the login's encrypted first step, the e-mail address and password. Its
+/// name makes [`retry_form`] treat it as a password.
 const FIELD: &str = "sealed_password";
 /// The purpose that the first step is sealed for. It is not a request path, so the field cannot be
 /// opened as any other form.

@@ -1,7 +1,8 @@
-//! The fields that control how a sale admits buyers, for the forms that create and edit one.
+//! The fields that control how a sale admits buyers, for the forms that create and edit a sale.
 //!
-//! A form has one list for the mode and the randomness, and one for the identities of `limit_by`.
-//! [`to_form`] and [`to_request`] convert between those and the members of the API.
+//! A form has one drop-down for both the opening mode and the source of randomness, and one for
+//! `limit_by`, which says how buyers are identified for purchase limits. [`to_form`] and [`to_request`]
+//! convert between those and the API's fields.
 
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
@@ -22,15 +23,16 @@ const ENTRIES_OPEN_AT: Field = Field("opening.entries_open_at", Time);
 const PACE: Field = Field("admit_per_second", NumberOr("unlimited"));
 const LIMIT_BY: Field =
     Field("limit_by", Pick(&["default", "account", "mailbox", "claim", "mailbox-claim"]));
-/// Without the choices that count the claims of another site's tokens, which few shops have.
+/// The `limit_by` field without the choices that identify buyers by a claim in another site's tokens,
+/// which few shops use.
 const PLAIN_LIMIT_BY: Field = Field("limit_by", Pick(&["default", "account", "mailbox"]));
 const ACCESS: Field = Field("access", Pick(&["open", "code"]));
 
-/// The fields that are fixed once the sale is open, or somebody has entered its draw.
+/// The admission fields that are locked once the sale is open or somebody has entered its draw.
 pub(super) const OPENING: &[Field] = &[MODE, ENTRIES_OPEN_AT];
 /// The fields that can always be changed.
 pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
-/// The shop's own `limit_by`.
+/// The `limit_by` field in the shop's settings, as opposed to that of one sale.
 pub(super) const SETTING: Field =
     Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
 
@@ -60,7 +62,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
         }
     }
     let opens_at = local_time::entered(v, "opens_at").ok();
-    // "Now" is when the form was rendered, so that resubmitting it gets the same response.
+    // Compare the opening with the time when the form was rendered, not the current time, so that
+    // resubmitting the form gets the same response.
     let opens_now = v.form_value("opens_at").is_empty()
         || opens_at.is_some_and(|at| Some(at) <= rfc3339::parse(v.form_value("now")));
     if values.contains_key(MODE.0) && opens_now {

@@ -58,7 +58,8 @@ pub(super) async fn summary(v: &Visit) -> Markup {
 /// The items, below the result of a test mail if one was sent. `to` is the next test's recipient.
 async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup, PageError> {
     let mut checklist = v.send(op::get_checklist()).await?;
-    // The API judges mail by its settings and its queue, and does not remember a test.
+    // Mark the mail item as not done after a failed test mail. The API checks only the mail settings and
+    // the queue, and does not remember tests.
     if test.is_some_and(|test| !test.accepted) {
         checklist.done = false;
         checklist.items.iter_mut().filter(|it| it.name == "mail").for_each(|it| it.done = false);

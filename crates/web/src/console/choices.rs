@@ -5,7 +5,7 @@ use firstcome_domain::kernel::currency::currencies as all_currencies;
 use crate::format;
 use crate::visit::Visit;
 
-/// The zones outside these areas are aliases or fixed offsets.
+/// The areas whose time zones are offered. Zones outside them are aliases or fixed offsets.
 const AREAS: [&str; 10] = [
     "Africa",
     "America",

@@ -17,7 +17,8 @@ use crate::page::Page;
 use crate::picture;
 use crate::visit::Visit;
 
-/// The variants that have the same value of the option that [`option`] names.
+/// One colour of a product: the variants that share a value of the colour option, which [`option`]
+/// picks.
 struct Colour<'p> {
     name: &'p str,
     variants: Vec<&'p ProductVariantBody>,
@@ -105,8 +106,8 @@ pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> 
             own.iter().map(|it| (&it.id, &it.alt)).eq(images.iter().map(|it| (&it.id, &it.alt)))
         };
         let is_changed = !is_current(colour.images());
-        // The first variant is written last: if the work is interrupted, the field still counts as
-        // changed when the form is sent again.
+        // Save the colour's first variant last, because the field is compared with its pictures. If
+        // saving is interrupted, the field then still counts as changed when the form is resubmitted.
         for variant in colour.variants.iter().rev() {
             if !is_current(&variant.images) && (is_changed || variant.images.is_empty()) {
                 changes.push((variant.id.clone(), images.clone()));
@@ -114,7 +115,8 @@ pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> 
         }
         cover = cover.or_else(|| images.first().cloned());
     }
-    // Lists and link previews show the product's own picture.
+    // Give a product without a picture the first submitted one, because lists and link previews show the
+    // product's own picture.
     let cover = cover.filter(|_| product.image_url.is_none());
     changes.extend(cover.map(|image| (product.id.clone(), vec![image])));
     changes

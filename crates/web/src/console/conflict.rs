@@ -21,7 +21,8 @@ use crate::words::{badge, word};
 
 const ORDER: &str = "seen_order";
 const VERSION: &str = "seen_version";
-/// The log entry that last changed the order. The events after it are what staff have not seen.
+/// The hidden field with the revision at which the order had last changed when the form was rendered.
+/// Staff have not seen the events after it.
 const REVISION: &str = "seen_revision";
 
 /// Renders the hidden fields that say which version of an order a form was rendered from.

@@ -15,7 +15,8 @@ use super::if_allowed;
 use crate::error::PageError;
 use crate::visit::Visit;
 
-/// The audit entry needs a leader, and the orders are worth showing without one.
+/// The timeout for fetching the customers. That request needs a leader for its audit entry, and the
+/// orders should be shown even when there is no leader.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Fetches the customers of these orders if `show_customers` is on and the visitor may see them.
@@ -27,7 +28,7 @@ pub(super) async fn of(
     of_ids(v, orders.iter().map(|order| order.id.clone()).collect()).await
 }
 
-/// Does the same as [`of`] for up to 100 ids of orders.
+/// Fetches the customers of up to 100 orders like [`of`], given the orders' ids.
 pub(super) async fn of_ids(
     v: &Visit,
     order_ids: Vec<String>,
@@ -36,7 +37,8 @@ pub(super) async fn of_ids(
         return Ok((Vec::new(), html! {}));
     }
     if v.is_prefetch() {
-        // The browser drops a refused prefetch, and asks again if somebody opens the page.
+        // Refuse a prefetch, because this request is written to the audit log. The browser requests the
+        // page again if somebody opens it.
         return Err(PageError::Busy);
     }
     let reveal = op::reveal_orders(&OrdersRevealRequest { order_ids, reason: None });

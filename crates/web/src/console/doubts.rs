@@ -19,11 +19,14 @@ use crate::format::money;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// An amount above this many times the total is more than a double payment.
+/// An entered amount above this multiple of the order's total is questioned, because even a double
+/// payment cannot explain it.
 const TOTALS_MAX: i64 = 2;
-/// An amount that fits this many times into what is due has probably lost a digit.
+/// An entered amount is questioned if the amount due is at least this many times as large, because a
+/// digit is probably missing.
 const PARTS_MAX: i64 = 10;
-/// A day without a time begins up to this long before an event of the same day.
+/// The tolerance when an entered date is compared with an event's time. A date without a time can begin
+/// up to this long before an event on the same day.
 const DAY_MS: i64 = 24 * 3_600_000;
 
 /// Submits the console form at `path`, which records money or a time for the order `id`. If a value is
@@ -33,7 +36,8 @@ pub(super) async fn submit(v: &Visit, id: &str, path: &str) -> Result<Page, Page
         let order = load(v, id).await?;
         let doubts: Vec<_> =
             [about_amount(v, &order), about_time(v, &order)].into_iter().flatten().collect();
-        // A form that is out of date gets the page about the conflict first.
+        // If the order has changed since the form was rendered, skip the question, so that staff see the
+        // conflict page first.
         if !doubts.is_empty() && !conflict::is_stale(v, &order) {
             return Ok(page(v, &order, &doubts));
         }
@@ -41,7 +45,7 @@ pub(super) async fn submit(v: &Visit, id: &str, path: &str) -> Result<Page, Page
     action::submit(v, path).await
 }
 
-/// Returns the question about the form's `amount`, if it is far from what the order costs.
+/// Returns a question for staff to confirm if the form's `amount` is far from what the order costs.
 fn about_amount(v: &Visit, order: &OrderBody) -> Option<String> {
     let entered = Field("amount", Kind::Amount).entered(v, Some(&order.total.currency));
     let amount = entered.ok()?.as_i64().filter(|it| *it > 0)?;
@@ -55,8 +59,8 @@ fn about_amount(v: &Visit, order: &OrderBody) -> Option<String> {
         .then(|| text!(v, "console-doubt-amount", amount = amount, total = total))
 }
 
-/// Returns the question about the form's date, if money is said to have come before the order was placed, or
-/// a parcel before it was shipped.
+/// Returns a question for staff to confirm if the form's date says that money arrived before the order
+/// was placed, or a parcel before it was shipped.
 fn about_time(v: &Visit, order: &OrderBody) -> Option<String> {
     let is_before = |name, earliest: &str| {
         let entered = Field(name, Kind::Time).entered(v, None).ok()?;
@@ -69,7 +73,8 @@ fn about_time(v: &Visit, order: &OrderBody) -> Option<String> {
         .then(|| text!(v, "console-doubt-before-shipment"))
 }
 
-/// Returns the question about the form's `country`, if its shipping fee raises the total of an unpaid order.
+/// Returns a question for staff to confirm if the shipping fee to the form's `country` raises the total
+/// of an unpaid order.
 pub(super) fn about_country(v: &Visit, order: &OrderBody) -> Option<String> {
     let fee = v.shop.details.shipping_fee(v.form_value("country"), &order.subtotal)?;
     let total = MoneyBody { amount: order.subtotal.amount.saturating_add(fee.amount), ..fee };

@@ -19,7 +19,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Well below the 20 requests a second that staff may make by default.
+/// The most event requests for one page of an order's history. It is well below the 20 requests per
+/// second that staff may make by default.
 const READS_MAX: usize = 10;
 
 /// Renders an order's event history under a heading, or nothing if the visitor may not read events.

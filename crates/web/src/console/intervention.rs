@@ -1,8 +1,8 @@
 //! Warns staff before they intervene in a draw.
 //!
-//! Forms do not know what counts as an intervention. Each write of the console asks the API to
-//! refuse one, and that refusal becomes this page. Its button resubmits the form with the same key,
-//! skipping the check.
+//! The forms do not know what counts as an intervention. Instead, every write from the console asks the
+//! API to refuse interventions, and such a refusal is shown as this page. Its button resubmits the form
+//! with the same idempotency key, and skips the check.
 
 use firstcome_i18n::text;
 use maud::html;

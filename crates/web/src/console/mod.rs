@@ -208,7 +208,7 @@ fn redisplay(v: &Visit, title: &str, problem: &Problem, form: impl FnOnce() -> M
     refused(v, title, problem, &form())
 }
 
-/// A page that begins with a refusal.
+/// Builds a page that shows the error `problem` above `body`, with the problem's HTTP status.
 fn refused(v: &Visit, title: &str, problem: &Problem, body: &Markup) -> Page {
     let body = html! { h1 { (title) } (form::problem_alert(v, Some(problem))) (body) };
     let status = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::BAD_REQUEST);

@@ -35,7 +35,7 @@ const FIELDS: [(Field, bool); 8] = [
     (Field("region", Text), false),
 ];
 
-/// The end of the path of the form for an undeliverable parcel.
+/// The path suffix of the form that changes the address of an undeliverable parcel.
 const REDIRECT: &str = "/redirections";
 /// The prefix of the hidden fields with the address that the form was rendered from.
 const SHOWN: &str = "shown_";

@@ -14,16 +14,17 @@ use super::paced;
 use crate::error::{PageError, or_nothing};
 use crate::visit::Visit;
 
-/// The parameters that the API's list has too.
+/// The query parameters of the console's order list that are passed on to the API's order list.
 const PASSED_ON: [&str; 6] =
     ["status", "parcel", "pre_order", "packed", "attention", "reservation"];
 /// The filters for the parcels that have a slip or a label, and have not left.
 pub(super) const BEING_PACKED: &str = "status=paid&parcel=true&packed=true";
 /// The most orders that the API returns at once.
 const PAGE_MAX: u32 = 100;
-/// The API looks at 1000 orders for a page, which may all fail the filter. This many pages are tried.
+/// The most pages that are requested to find matching orders. The API scans 1000 orders per page, and
+/// none of them may match the filter.
 const SHORT_PAGES_MAX: usize = 10;
-/// Each search covers 5000 orders, or finds 100. A batch makes at most this many.
+/// The most search requests that one batch makes. Each scans 5000 orders, or stops after finding 100.
 const SEARCHES_MAX: usize = 60;
 
 /// The filters of the order list, and its search text `q`.
@@ -97,7 +98,8 @@ impl OrderFilter {
         }
         let found = self.list_by(v, lookup.as_ref(), (order, limit), cursor.clone()).await?;
         match lookup {
-            // A shop's own login may use e-mail addresses as its customers' names.
+            // The e-mail address matched nothing, so try it as an external subject: a seller's own login
+            // system may use e-mail addresses as user names.
             Some(("email", text)) if found.data.is_empty() && found.next_cursor.is_none() => {
                 let subject = ("external_subject", text);
                 Ok(self.list_by(v, Some(&subject), (order, limit), cursor).await.unwrap_or(found))
@@ -159,7 +161,8 @@ impl OrderFilter {
             Err(PageError::Refused(problem)) if problem.status == 422 => return Ok(None),
             found => found?,
         };
-        // An order that the text names by its number is found in any status.
+        // Apply the status filter, unless the text was an order number. Such an order is shown whatever
+        // its status.
         if let Some(status) = self.get("status")
             && found.searched > 0
         {

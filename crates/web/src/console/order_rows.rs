@@ -47,7 +47,8 @@ pub(super) fn rows(
     html! { div.order-list { (table(v, ["order", customer, "items", "status", "time", "total"], rows)) } }
 }
 
-/// Renders a line with the units that are left of it, unless the whole order was refunded.
+/// Renders an order line with its unrefunded quantity, or with its original quantity if the whole order
+/// was refunded.
 fn item(order: &OrderBody, line: &LineBody) -> Markup {
     let is_all_refunded = order.lines.iter().all(|line| units_left(line) == 0);
     html! {

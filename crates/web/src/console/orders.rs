@@ -22,7 +22,7 @@ use crate::words::{SLOT, fill, word};
 
 const PAGE_ROWS: u32 = 50;
 
-/// The words of the status filter.
+/// The values that the order list's status filter offers.
 pub(super) const STATUSES: [&str; 10] = [
     "payment_pending",
     "paid",
@@ -38,7 +38,7 @@ pub(super) const STATUSES: [&str; 10] = [
 
 /// A list of orders that wait for staff.
 pub(super) struct Queue {
-    /// The word for its label.
+    /// The translation key of the list's label.
     pub(super) name: &'static str,
     pub(super) query: &'static str,
     pub(super) count: fn(&OrderCountsBody) -> OrderCount,
@@ -149,7 +149,8 @@ fn head<'t>(v: &Visit, title: &'t str, filter: &OrderFilter, has_orders: bool) -
     Head { main, menu: html! { (menu) (export) }, ..Head::new(title) }
 }
 
-/// Renders the tabs, and below them the lists of the current one. The tab for all orders has the search there.
+/// Renders the order list's tabs, and below them links to the current tab's sub-lists. The tab for all
+/// orders shows the search form there instead.
 fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Markup {
     let is_search = filter.get("q").is_some();
     let is_shown = |queue: &Queue| !is_search && filter.has(queue.query);

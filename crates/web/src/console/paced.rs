@@ -1,4 +1,4 @@
-//! Requests of a form that makes many of them, within the rate limit of staff.
+//! Paces the API requests of a form that makes many, to stay within the rate limit for staff.
 
 use std::time::Duration;
 
@@ -6,7 +6,8 @@ use firstcome_api_types::code::Code;
 
 use crate::error::PageError;
 
-/// Staff may make 20 requests a second by default, and the next page needs some of them.
+/// The pause between two requests of a series. Staff may make 20 requests per second by default, and the
+/// next page needs some of those.
 const PACE: Duration = Duration::from_millis(50);
 
 /// Sleeps between two requests of a series, to stay within the rate limit.

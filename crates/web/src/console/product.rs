@@ -25,7 +25,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = v.send(op::get_product(id)).await?;
     let mut sales = product.sales.clone().unwrap_or_default();
     let units = units(v, &product, &sales);
-    // The product lists only the sales that are not over.
+    // Fetch the last sale separately if it is missing, because a product lists only its sales that are
+    // not over.
     if let Some(last) =
         product.last_sale_id.as_ref().filter(|last| sales.iter().all(|sale| sale.id != **last))
     {
@@ -73,7 +74,7 @@ fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
         html! {
             strong { a href={ "/console/products/" (variant.id) } { (text!(v, "console-stock-left", count = numbers.available)) } }
             @if variant.status == Availability::Discontinued { " " (badge(v, &variant.status)) }
-            // Units that were sold in earlier sales are not known here.
+            // Omit the sold count, because units that were sold in earlier sales are not known here.
             (stock::others(v, Numbers { sold: 0, ..numbers }))
             @if variant.price != product.price { small { (money(v, &variant.price)) } }
             @if let Some(sku) = &variant.sku { small { code { (sku) } } }
@@ -86,8 +87,8 @@ fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
     }
 }
 
-/// Renders the product's status as buyers meet it.
-/// `available` counts at least the units in its sales.
+/// Renders a badge with the product's status as buyers see it. `available` must include the units in the
+/// product's sales.
 pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Markup {
     let status = match product.status {
         Availability::Discontinued => product.status.as_str(),

@@ -178,7 +178,8 @@ fn preview<'o>(
     if restock.is_none() && v.form().contains_key("restock") && units.iter().any(|it| *it > 0) {
         return Err(invalid(v, "restock", text!(v, "field-choice")));
     }
-    // By default, a refund that scraps an order's parcel does not also scrap its tickets.
+    // By default, a refund that scraps the shipped items of an order does not also scrap its tickets
+    // (items that need no shipping).
     let keeps_tickets = v.shop.level.has(Feature::LinesApart)
         && order.status != OrderStatus::Confirmed
         && !order.handed_over;

@@ -154,7 +154,8 @@ async fn head<'s>(
         product.and_then(|product| consequence::leftovers(v, sale, product)),
         consequence::pre_order_leftovers(v, sale),
     ];
-    // The script pairs live parts by their position, so this one is always present.
+    // Render this element even when it is empty, because the script matches the `data-live` elements of
+    // a refreshed page by position.
     let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
     let link = v.shop.absolute(&url::page_of(&sale.id)).unwrap_or_else(|| url::page_of(&sale.id));
     let copy_link = html! {
@@ -162,7 +163,8 @@ async fn head<'s>(
     };
     let (main, others) = match product {
         _ if sale.paused && !is_over => (button("resumptions"), copy_link),
-        // The notice below the head has the button that publishes a draft.
+        // A draft gets no main button here, because the notice below the heading has the button that
+        // publishes it.
         _ if is_draft && !is_over => (html! {}, copy_link),
         Some(product) if is_spent => {
             (super::new_drop::button(v, Some(product)), html! { @if !is_over { (copy_link) } })

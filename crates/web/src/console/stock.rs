@@ -56,7 +56,8 @@ pub(super) fn on_hand(product: &ProductBody) -> u64 {
     all.filter_map(|it| it.on_hand).sum()
 }
 
-/// Renders the paid and the held units of a cell in a grid, and who waits. It leaves out each zero.
+/// Renders the counts of sold units, held units and waiting buyers for a cell of a variant grid,
+/// omitting any that is zero.
 pub(super) fn others(v: &Visit, numbers: Numbers) -> Markup {
     let counts =
         [("sold", numbers.sold), ("held", numbers.held), ("waiting", numbers.waiting.into())];

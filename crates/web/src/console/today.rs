@@ -25,7 +25,7 @@ use crate::words::{SLOT, fill, word};
 
 /// Payments and sales are counted up to this number.
 const COUNTED_MAX: u32 = 50;
-/// The sales that are shown of each state.
+/// The most sales that the start page shows for each sale state.
 const SALES_MAX: usize = 5;
 /// The periods of the revenue, in days.
 const PERIODS: [&str; 3] = ["7", "30", "366"];

@@ -11,7 +11,8 @@ use serde::Serialize;
 
 use crate::visit::Visit;
 
-/// Short enough that the view updates every second, even while a node hangs.
+/// The timeout for fetching a node's metrics. It is short enough for the view to update every second,
+/// even while a node hangs.
 const TIMEOUT: Duration = Duration::from_millis(700);
 
 /// What a node has counted since it started.

@@ -69,7 +69,7 @@ async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<Produ
         if !variant.is_empty() {
             let position = form::count(v, position, 0..=10 * VARIANTS_MAX);
             let position = errors.check(&format!("position/{row}"), position).unwrap_or_default();
-            // If two have the same position, the one that was moved there takes it.
+            // If two variants have the same position, the one that was moved there gets it.
             rows.push((position, position.cmp(&(row + 1)), row, variant));
         }
     }

@@ -18,7 +18,8 @@ use crate::form::{Errors, error, field, hidden, is_invalid, phone};
 use crate::format::countries;
 use crate::visit::Visit;
 
-/// The hidden field with the hash of the address that the buyer has been asked about.
+/// The hidden field with the hash of an implausible address that the buyer has already been asked to
+/// check.
 const QUESTIONED: &str = "questioned_address";
 
 /// Returns the address in this request's form, as it was typed. The recipient and phone number
@@ -124,7 +125,7 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress, currency: Option<&str
     let is_open = named.is_none() && !v.shop.can_guess_country(currency);
     let mut offered = countries(v);
     offered.retain(|(country, _)| *country == chosen || v.shop.serves(country.code()));
-    // The script adapts the required fields to the chosen country. Without it, the browser may
+    // The script adapts the required fields to the chosen country. Without JavaScript, the browser must
     // require only the fields that every country needs.
     let by_country = |name: &'static str, value: Option<&str>, complete: &str| {
         let is_always = offered.iter().all(|(it, _)| required_fields(*it).contains(&name));

@@ -8,7 +8,8 @@ use firstcome_input::iban;
 const WORDS_MAX: usize = 6;
 /// The fewest digits of an account number, a sort code or the like.
 const DIGITS_MIN: usize = 6;
-/// Parts of the labels whose value is a name or a code that a bank's form asks for.
+/// Substrings that identify a label, such as "Account holder", whose value is a name or code that the
+/// buyer copies into their bank's form.
 const COPIED_LABELS: [&str; 9] = [
     "holder",
     "name",
@@ -24,7 +25,7 @@ const COPIED_LABELS: [&str; 9] = [
 /// A line of the instructions, or one item of a line that is a list.
 pub(super) struct Row<'a> {
     pub(super) text: &'a str,
-    /// What its button copies, if it has one.
+    /// The text that the row's copy button copies, if it has such a button.
     pub(super) copied: Option<String>,
 }
 

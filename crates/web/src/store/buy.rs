@@ -1,6 +1,6 @@
-//! Placing an order: the click wins the units, at the price that the page showed.
+//! Places an order: the buy button secures the units, at the price that the page showed.
 //!
-//! A cached page cannot know where its reader lives, so a form has the price of the goods alone. The
+//! A cached page cannot know the buyer's country, so its form has only the price of the goods. The
 //! shipping fee is added here, and the order's page shows the total before anything is paid.
 
 use std::sync::Arc;
@@ -26,7 +26,8 @@ use crate::problem::Problem;
 use crate::visit::{Object, Typed, Visit, price_field_of};
 use crate::{form, url};
 
-/// The field with the variants of the chosen colour. Without script, a size of another may still be checked.
+/// The form field that lists the variant ids of the chosen colour. Without JavaScript, a size of another
+/// colour may still be selected, and this field detects that.
 pub(super) const AMONG: &str = "among";
 
 /// Renders hidden inputs with the displayed price and `no_shipping`, which [`shown_subtotal`] and
@@ -127,7 +128,8 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// How many ended orders one page can have placed before its button only leads to the last of them.
+/// How many times one page's form can place a new order after its previous order ended unpaid. After
+/// that, its button only leads to the last of those orders.
 const REPLAYS_MAX: usize = 10;
 
 /// The result of placing an order.
@@ -215,7 +217,7 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
     Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
 }
 
-/// Where a click's parcel goes.
+/// The saved address that an order will be shipped to, and its country.
 pub(super) struct Destination {
     address_id: String,
     pub(super) country: String,
@@ -261,13 +263,14 @@ pub(super) async fn post_with_address<T: Object>(
     let is_later = address.is_none();
     // Neither of the two refusals below is stored under the idempotency key, so the retry can reuse it.
     match v.send_typed(request(id, is_later).key(key)).await {
-        // Feature level 1 has no late addresses.
+        // Feature level 1 does not allow giving the address later, so retry without that option.
         Err(PageError::Refused(problem))
             if is_later && problem.code == Code::FeatureUnavailable =>
         {
             v.send_typed(request(None, false).key(key)).await
         }
-        // The address was saved before the shop required a phone number.
+        // The address was saved before the shop required a phone number, so retry without it and let the
+        // buyer give an address later.
         Err(PageError::Refused(problem))
             if v.shop.details.phone_required && problem.wants_address() =>
         {

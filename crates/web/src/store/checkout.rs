@@ -25,7 +25,8 @@ use crate::words::{lookup, word};
 use crate::{assets, form, url};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
-/// The Toss window navigates to card issuers' pages, which cannot all be listed.
+/// The content security policy of the Toss payment page. It must allow for the Toss window navigating to
+/// card issuers' pages, which cannot all be listed.
 const TOSS_POLICY: &str = "default-src 'none'; script-src 'self' https://*.tosspayments.com; \
     connect-src 'self' https://*.tosspayments.com; frame-src https:; form-action 'self' https:; \
     style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; base-uri 'none'; \
@@ -163,7 +164,8 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
         token: v.optional_form_value("token"),
     };
     match v.send(op::create_payment(id, &body).key(key)).await {
-        // The page of the order says why, and offers the other providers.
+        // The provider refused this order. Redirect to the order's page, which says why and offers the
+        // other providers.
         Err(PageError::Refused(problem)) if problem.status == 422 && has_refused(v, id).await? => {
             return Ok(Page::Redirect(format!("/orders/{id}")));
         }
@@ -256,7 +258,8 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
         // Stripe returns failed payments here too. Confirming one would only use up an attempt.
         return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }
-    // The app of a bank may return to another browser.
+    // A bank's app may return the buyer to a different browser, where they are not logged in. So a valid
+    // payment pass in the URL is enough.
     let tokens = v.tokens();
     let has_pass = payment_pass::is_valid(v, id, key);
     if !has_pass && tokens.access.or(tokens.refresh).is_none() {
@@ -300,7 +303,7 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
         provider_order_id: v.optional_form_value("provider_order_id"),
     };
     match v.submit(op::confirm_payment(&order.payment.id, &body)).await {
-        // The order's page shows the result.
+        // A decline or an unknown outcome is no error here, because the order's page shows the result.
         Err(error)
             if matches!(error.code(), Some(Code::PaymentDeclined | Code::OutcomeUnknown)) => {}
         Err(error) if is_not_payable(&error) => {}

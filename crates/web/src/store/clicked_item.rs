@@ -9,7 +9,8 @@ use crate::intent::Item;
 use crate::url;
 use crate::visit::Visit;
 
-/// Describes the sale or product `target` for the login page. A click is kept even if that cannot be read.
+/// Describes the sale or product `target` for the login page. If it cannot be read, returns a generic
+/// description, so that the buyer's action is still saved.
 pub(super) async fn describe(v: &Visit, target: &str) -> Item {
     let unknown = || Item { name: text!(v, "intent-your-choice"), picture: None };
     read_item(v, target).await.unwrap_or_else(|_| unknown())

@@ -19,7 +19,8 @@ const PAGE_SIZE: u32 = 100;
 /// The sitemap has the newest products, from this many requests.
 const PRODUCT_PAGES_MAX: usize = 10;
 
-/// Crawlers need the pictures below `/v1/`, and must not pass on a link with an access code.
+/// The rules of `robots.txt`. Crawlers may fetch the pictures below `/v1/`, but must not index a link
+/// with an access code.
 const RULES: &str = "\
 User-agent: *
 Allow: /v1/images/

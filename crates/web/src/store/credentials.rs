@@ -53,7 +53,8 @@ pub(super) async fn change<T: DeserializeOwned>(
         form_page(v, title, problem, &form)
     };
     let outcome = if !user.has_password && !v.shop.details.code_login {
-        // Only a reset link can still prove the user's identity.
+        // The account has no password and sign-in by code is off, so only a password reset link can
+        // prove the user's identity.
         Ok(Some(Page::Redirect("/password".to_owned())))
     } else if !is_form {
         let note = (!user.has_password).then(|| text!(v, "auth-code-first", email = email));

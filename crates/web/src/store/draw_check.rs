@@ -27,7 +27,8 @@ use crate::{assets, url};
 /// Where drand publishes the rounds of quicknet.
 const QUICKNET_ROUNDS: &str =
     "https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971/public";
-/// A sale has up to 100 variants, and an address may make 50 public reads a second by default.
+/// How many variants' draws are read before pausing between reads. A sale has up to 100 variants, and
+/// one IP address may make 50 public reads per second by default.
 const UNPACED_READS: usize = 25;
 const PACE: Duration = Duration::from_millis(25);
 /// The statuses of a place (the API's "fates"), and `unreached` for a place that has none.

@@ -71,13 +71,14 @@ pub(super) async fn is_lacking(v: &Visit, order: &OrderBody) -> bool {
     user.is_ok_and(|it| it.name.is_none() && it.email.is_some())
 }
 
-/// Returns whether a missing name must be given before the order binds. That is so for a pick-up.
+/// Returns whether the buyer must give a missing name before the order becomes binding. That is the case
+/// for a reservation with an item to pick up.
 pub(super) fn comes_first(order: &OrderBody) -> bool {
     order.reservation && order.lines.iter().any(|line| line.pickup_instructions.is_some())
 }
 
-/// Renders the form that asks for the buyer's name on an order's page. `is_step` says that the checkout goes
-/// on only with it.
+/// Renders the form that asks for the buyer's name on an order's page. `is_step` means that the checkout
+/// cannot continue without the name.
 pub(super) fn request(v: &Visit, order: &OrderBody, is_step: bool) -> Markup {
     let back = url::order(&order.id);
     if !is_step {

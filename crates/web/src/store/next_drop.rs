@@ -16,21 +16,22 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::{intent, url};
 
-/// Returns the path of the request for a product. A `GET` shows it, and a `POST` makes it.
+/// Returns the path of a buyer's request to be notified of a product's next drop. A `GET` shows the
+/// request, and a `POST` creates it.
 fn path(product: &str) -> String {
     format!("{}/next-drop", url::page_of(product))
 }
 
-/// Returns whether a next drop is something to wait for: the product is still offered, and has no other drop
-/// than `old` to which its page would lead.
+/// Returns whether buyers can ask to be notified of the product's next drop: it is not discontinued, and
+/// has no public sale with units other than `old`.
 fn is_offered(v: &Visit, product: &ProductBody, old: Option<&SaleBody>) -> bool {
     v.shop.offers(op::ask_for_next_drop::OPERATION)
         && product.status != Availability::Discontinued
         && !successor::exists(product, old)
 }
 
-/// Renders the button that asks, as the primary button if `is_main`. It goes inside the form of the sale `old`,
-/// so that the chosen size is submitted too.
+/// Renders the button that requests a notification of the product's next drop, as the primary button if
+/// `is_main`. It goes inside the form of the sale `old`, so that the chosen size is submitted too.
 pub(super) fn button(
     v: &Visit,
     product: &ProductBody,
@@ -42,7 +43,7 @@ pub(super) fn button(
     } }
 }
 
-/// Renders that button in a form of its own.
+/// Renders the button that requests a notification of the product's next drop, in a form of its own.
 pub(super) fn form(
     v: &Visit,
     product: &ProductBody,
@@ -57,8 +58,8 @@ pub(super) fn form(
     } }
 }
 
-/// Makes the request for product `id`, and redirects to its page. A visitor who is not logged in is sent to the
-/// login, and the request is made afterwards.
+/// Requests a notification of the next drop of product `id`, and redirects to the request's page. A
+/// visitor who is not logged in is sent to the login, and the request is made afterwards.
 pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     if successor::exists(&*load::product(v, id).await?, None) {
         // The next drop has been published since the page was shown.
@@ -77,7 +78,8 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Takes the buyer's request for product `id` back, if they still have one, and redirects to its page.
+/// Cancels the buyer's request to be notified of the next drop of product `id`, if they still have one,
+/// and redirects to the request's page.
 pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     match v.send(op::cancel_next_drop_request(id)).await {
         Err(error) if !error.is_missing() => Err(error),

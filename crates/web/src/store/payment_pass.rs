@@ -66,7 +66,7 @@ pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, Pag
         provider_order_id: v.optional_form_value("provider_order_id"),
     };
     match v.send_as(&token, v.keyed(op::confirm_payment(&order.payment.id, &body))).await {
-        // The error page sends the form again.
+        // Return a transient error, because the error page resubmits the form.
         Err(error) if error.wait().is_some() && error.code() != Some(Code::OutcomeUnknown) => {
             return Err(error);
         }

@@ -13,7 +13,8 @@ use crate::visit::Visit;
 /// Renders the slip: the shop's logo, recipient, sender and items, without prices. Leaves out lines that need
 /// no shipping or have no units left.
 pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Markup {
-    // The mark is for the person who packs, so it is in their language.
+    // The "copy" mark is for the person who packs, so it is in the staff member's language, not the
+    // buyer's.
     let copy =
         html! { @if *is_copy { p.copy lang=(v.locale.tag()) { (text!(v, "console-slip-copy")) } } };
     let language = customer.language.as_deref().unwrap_or_default();

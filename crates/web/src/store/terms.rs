@@ -162,8 +162,8 @@ pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
     }
 }
 
-/// Says how long a buyer has to order and to pay once it is their turn. `seconds` is the time to pay. The entrant
-/// of a draw has all of it to order.
+/// Returns the sentence that says how long a buyer has to order and to pay once it is their turn.
+/// `seconds` is the time to pay. A draw's entrant (`is_entrant`) may also use all of that time to order.
 pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
     let hold = TURN_HOLD_MS / 1_000;
     let time = v.locale.span(seconds);

@@ -23,7 +23,7 @@ use crate::error::PageError;
 use crate::problem::Problem;
 use crate::visit::{INTERVENE, Visit, refusal};
 
-/// A type that a response can carry without JSON.
+/// A response type that an in-process API call can return as a Rust value, without JSON encoding.
 pub(crate) trait Object: DeserializeOwned + Send + Sync + 'static {}
 
 impl<T: DeserializeOwned + Send + Sync + 'static> Object for T {}
@@ -340,7 +340,8 @@ impl Visit {
                 return Err(PageError::Intervention(Box::new(problem)));
             }
             refusal::reword(self, &mut problem, response.body());
-            // The errors of a file are about its lines, and the import page explains them.
+            // Reword field errors only for JSON requests. The errors of an uploaded file refer to its
+            // lines, and the import page explains them.
             if call.media() == JSON {
                 refusal::reword_fields(self, &mut problem);
             }

@@ -35,19 +35,23 @@ const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
 /// Forms are read before their sender is authenticated, so only a few long ones are read at a time.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
-/// The field of a form that has an access code.
+/// The name of the form field that carries an access code.
 pub(super) const ACCESS_CODE: &str = "access_code";
-/// The query parameter of a form with which staff go ahead after the warning of an intervention.
+/// The query parameter with which staff confirm an action, after a warning that it can change who gets
+/// the units of a frozen draw.
 pub(super) const INTERVENE: &str = "intervene";
 
 /// A request for a page.
 pub(super) struct Visit {
     pub(super) host: Arc<dyn Host>,
-    /// The priority of its API calls. With `None` the visit is shed, and may make no calls.
+    /// The priority of this request's API calls. `None` means that load shedding has refused it, so it
+    /// may make no calls.
     pub(super) priority: Option<Priority>,
-    /// Whether its form is a click that has waited for the login.
+    /// Whether the form was submitted before the visitor logged in, and is being replayed after the
+    /// login.
     pub(super) is_resumed: bool,
-    /// Whether this node is known to have all that the browser has seen.
+    /// Whether this node is known to have applied the latest revision that the browser has seen, so that
+    /// it can read locally.
     is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
     /// The visitor's role. It is only looked up for console pages.
@@ -56,7 +60,7 @@ pub(super) struct Visit {
     method: Method,
     uri: Uri,
     headers: HeaderMap,
-    /// What was entered.
+    /// The fields of the submitted form.
     form: Form,
     /// The form's errors: the names of inputs, each with a message.
     errors: OnceLock<Vec<(String, String)>>,
@@ -295,7 +299,7 @@ impl Visit {
         Some((self.upload.lock().take()?, media))
     }
 
-    /// A query parameter without the blanks around it, unless it is empty.
+    /// Returns a query parameter's trimmed value, or `None` if it is missing or blank.
     pub(super) fn query_param(&self, name: &str) -> Option<String> {
         let query = self.uri.query().unwrap_or_default();
         let mut pairs = form_urlencoded::parse(query.as_bytes()).filter(|(key, _)| key == name);
@@ -381,7 +385,7 @@ fn is_same_origin(headers: &HeaderMap) -> bool {
     origin.is_some_and(|(_, from)| text("host") == Some(from))
 }
 
-/// Whether it is a path of this site, and not `//another.example`.
+/// Returns whether `next` is a path on this site, and not a URL such as `//another.example`.
 fn is_local_path(next: &str) -> bool {
     next.starts_with('/')
         && !next.starts_with("//")

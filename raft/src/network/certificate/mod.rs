@@ -25,7 +25,7 @@ use super::incompatible::Incompatibility;
 /// What a node shows to its peers, and which authorities it trusts.
 #[derive(Debug)]
 pub struct NodeCertificate {
-    /// Held while `configs` is replaced.
+    /// The node that the certificate is for. This lock is also held while `configs` is replaced.
     holder: Mutex<Holder>,
     configs: RwLock<(Arc<ClientConfig>, Arc<ServerConfig>)>,
 }

@@ -16,16 +16,16 @@ use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use tokio::time::Instant;
 
-/// A transfer that has to begin again this often is stuck.
+/// A snapshot transfer that has had to restart this many times counts as stuck.
 const RESTARTS_MAX: u32 = 3;
 
-/// Transfers by number, each until its receiver has caught up.
+/// Tracks outgoing snapshot transfers, each until its receiver has caught up.
 #[derive(Default)]
 pub(crate) struct SnapshotTransfers {
     numbered: Mutex<BTreeMap<u64, Receiver>>,
     /// How often a snapshot was begun since the last one arrived, by term and member.
     attempts: Mutex<BTreeMap<(u64, u64), u32>>,
-    /// Snapshots of which a receiver got something.
+    /// Counts the snapshots that were at least partly delivered to a receiver.
     pub(crate) sent: Counter,
 }
 
@@ -38,7 +38,8 @@ struct Receiver {
 
 /// The progress of a receiver that has its snapshot and is catching up from the log.
 struct CatchingUp {
-    /// Its smallest distance so far from the purge point, and when it reached that.
+    /// The fewest entries by which the receiver has been behind the purge point so far. `since` is when
+    /// it got that close.
     distance: u64,
     since: Instant,
 }
@@ -89,7 +90,8 @@ impl SnapshotTransfers {
         numbered.retain(|_, receiver| {
             let Some(catching_up) = &mut receiver.catching_up else { return true };
             let Some(matched) = matched(receiver.member) else { return false };
-            // Take the maximum, because openraft's matched index reflects the snapshot later than ours does.
+            // Take the maximum, because openraft's matched index may not include the snapshot yet, while
+            // `receiver.has` already does.
             receiver.has = receiver.has.max(matched);
             let distance = upto.saturating_sub(receiver.has);
             if distance < catching_up.distance {

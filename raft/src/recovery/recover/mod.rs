@@ -30,16 +30,16 @@ use crate::store::state_machine::meta_of;
 /// Bytes of the log that are read at a time: 4 MiB.
 const READ_BYTES_MAX: usize = 4 << 20;
 
-/// What a stopped node knows.
+/// The log position and membership of a stopped node that survived a loss of quorum.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Survivor {
-    /// Who it is.
+    /// The identity of the node and its cluster.
     pub identity: Identity,
     /// The term of its last entry.
     pub term: u64,
-    /// The leader that wrote that entry.
+    /// The id of the leader that wrote the node's last log entry.
     pub leader: u64,
-    /// The revision of that entry.
+    /// The revision of the node's last log entry.
     pub last: u64,
     /// The last revision that it knows a majority had.
     pub committed: u64,
@@ -49,7 +49,7 @@ pub struct Survivor {
     pub log_time_ms: i64,
     /// The members that it knew last, by id.
     pub members: BTreeMap<u64, Peer>,
-    /// The voters among them; two sets while they change.
+    /// The ids of the voters. During a joint change there are two sets, the old and the new.
     pub voters: Vec<BTreeSet<u64>>,
     /// What it has found wrong with its data, if anything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -66,7 +66,8 @@ impl Survivor {
         let mut last = meta.last.map(LogId::into_raft);
         let mut log_time_ms = applied.now.get();
         let mut decoded = Ok(());
-        // A shop that has closed because of its bucket has recorded that in its log.
+        // A shop that closed because the backup bucket showed its data to be out of date has recorded
+        // that in its rows or its log.
         let mut is_stale = dir.read(|rows| rows.get::<StaleData>(()).is_some()).unwrap_or(false);
         dir.entries(last.map_or(0, |id| id.index + 1)..u64::MAX, &mut |entry| {
             decoded = Entry::decode(entry.bytes).map(|entry| {
@@ -167,19 +168,19 @@ impl Survivor {
     }
 }
 
-/// Why no survivor should go on alone.
+/// Why none of the surviving nodes should be recovered as a single-node cluster.
 #[derive(PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Unrecoverable {
     /// Nothing was replicated to them.
     #[error("no survivor has any data: restore a backup")]
     NoData,
-    /// The logs of these two cannot be compared.
+    /// These two nodes are from different clusters or incarnations, so their logs cannot be compared.
     #[error("{0} and {1} are of different clusters, or one was recovered already: leave one out")]
     OtherHistory(String, String),
     /// This survivor is not allowed to run.
     #[error("{0} {1}")]
     Inactive(String, &'static str),
-    /// All that have data are damaged or out of date.
+    /// All survivors that have data are damaged or out of date.
     #[error(
         "only damaged nodes are in this plan: use a healthy node or a backup, or pass \
          --use-damaged if there is neither"

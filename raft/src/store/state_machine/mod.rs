@@ -33,11 +33,12 @@ use crate::store::applied::AppliedIndex;
 use crate::store::command;
 use crate::store::counters::Counters;
 
-/// Entries applied at once, which takes about a millisecond. Readers do not wait for it: they keep
-/// the view that they have. What waits is the next request to Raft's state machine.
+/// The most entries that are applied at once, which takes about a millisecond. Readers keep their
+/// current view meanwhile, so only the next request to Raft's state machine has to wait.
 const CHUNK_ENTRIES_MAX: usize = 256;
 
-/// Bytes that are read and applied at once. Pictures would otherwise make a chunk of any size.
+/// The most bytes that are read and applied at once. Without this limit, entries with pictures could
+/// make a batch arbitrarily large.
 const APPLY_BYTES_MAX: usize = 1 << 20;
 
 /// Room for the entries of a usual chunk, so that it is not reallocated as it grows.
@@ -65,7 +66,7 @@ pub(crate) struct StateMachine {
     application: Arc<dyn Application>,
 }
 
-/// Makes the snapshot mark.
+/// Builds openraft's snapshot, which marks the position up to which the log may be purged.
 pub(crate) struct SnapshotBuilder {
     state: State,
     fatal: FatalErrorSlot,

@@ -29,12 +29,13 @@ use crate::db::pages::{self, Layout, Page};
 use crate::disk::Disk;
 use crate::error::Error;
 
-/// What one step verifies. A checkpoint may have to wait for it.
+/// How many bytes of pages one step of the background check verifies. A checkpoint may have to wait for
+/// a step.
 const STEP_BYTES: u64 = if cfg!(test) { 8 << 10 } else { 1 << 20 };
 /// Reading a file's identity and applied position takes only a few pages.
 const PEEK_CACHE_BYTES: usize = 1 << 20;
 
-/// The page check of the file that it opened last. Clones share it.
+/// Verifies the page checksums of the redb file that it opened last. Clones share the same check.
 #[derive(Clone, Default, Debug)]
 pub struct PageCheck(Arc<Mutex<Current>>);
 
@@ -106,10 +107,11 @@ impl PageCheck {
 struct CheckedFile {
     backend: Box<dyn StorageBackend>,
     layout: Layout,
-    /// By offset.
+    /// The pages whose checksums are known from their parents, but which are not verified yet, by file
+    /// offset.
     frontier: Mutex<BTreeMap<u64, Page>>,
     verified: AtomicU64,
-    /// Its size at the start.
+    /// The file's size when it was opened.
     bytes: u64,
     check: PageCheck,
 }
@@ -143,7 +145,8 @@ impl CheckedFile {
             drop(frontier);
             let damage = format!("the page at {offset} does not match its checksum");
             let mut current = self.check.0.lock();
-            // A snapshot may have taken the place of this file.
+            // Record the damage only if this is still the current file, because a snapshot may have
+            // replaced it.
             if std::ptr::eq(current.file.as_ptr(), self) {
                 current.damage = Some(damage.clone());
             }
@@ -166,8 +169,8 @@ impl CheckedFile {
             let Range { start, end } = self.layout.place(&page);
             bytes.resize(usize::try_from(end - start).map_err(io::Error::other)?, 0);
             let read = self.read(start, &mut bytes);
-            // The error counts only if the page is still in the frontier; otherwise it was freed
-            // and truncated meanwhile.
+            // A read error counts only if the page is still waiting to be verified. Otherwise it was
+            // freed meanwhile, and the file was truncated.
             if read.is_err() && self.frontier.lock().contains_key(&start) {
                 read?;
             }

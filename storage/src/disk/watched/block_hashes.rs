@@ -33,7 +33,7 @@ pub(super) struct BlockHashes {
 }
 
 impl BlockHashes {
-    /// Follows a change of the file's length.
+    /// Updates the block hashes after a change of the file's length.
     pub(super) fn resize(&mut self, len: u64) {
         let blocks = to_usize(len) / BLOCK_BYTES;
         self.truncations += u64::from(blocks < self.hashes.len());

@@ -13,7 +13,8 @@ use parking_lot::Mutex;
 use super::block_hashes::{self, BlockHashes};
 use crate::disk::{DiskFile, Inode};
 
-/// How much of the last write is kept. This covers redb's header, and the checksums of a log frame.
+/// How many bytes of the last write are kept, to detect that the file was overwritten. The sizes cover
+/// redb's header, and the checksums of a log frame.
 const DATABASE_SAMPLE_BYTES: usize = 320;
 const LOG_SAMPLE_BYTES: usize = 32;
 const CUT_SHORT: &str = "it was cut short while the node was running";
@@ -26,7 +27,8 @@ pub(super) struct WatchedFile {
     /// `None` for the log, whose frames are verified by their own checksums at each read.
     hashes: Option<Mutex<BlockHashes>>,
     lost: OnceLock<&'static str>,
-    /// Set together with `lost`, and shared by all files of the disk.
+    /// Whether any file on this disk was found deleted, replaced or truncated. All its files share this
+    /// flag, and set it together with `lost`.
     any_lost: Arc<AtomicBool>,
     damage: OnceLock<String>,
 }
@@ -68,8 +70,8 @@ impl WatchedFile {
         self.hashes.as_ref().map_or(0, |hashes| hashes.lock().bytes())
     }
 
-    /// Returns why the file is lost, if it is. `at_path` is what its path leads to now. An I/O error
-    /// proves nothing, so it is ignored.
+    /// Returns a description if the file was deleted, replaced, overwritten or truncated. `at_path` is
+    /// the inode that its path now leads to. An I/O error proves nothing, so it is ignored.
     pub(super) fn why_lost(&self, at_path: &io::Result<Option<Inode>>) -> Option<&'static str> {
         match (at_path, self.file.inode()) {
             (Err(error), _) if error.kind() == io::ErrorKind::NotFound => {
@@ -93,8 +95,9 @@ impl WatchedFile {
         self.any_lost.store(true, Ordering::Release);
     }
 
-    /// Marks the file as lost unless it still has the last write and, if asked, its length. This also
-    /// runs before each change, which would otherwise hide the evidence.
+    /// Marks the file as lost if the start of the last write no longer reads back, or if `with_length`
+    /// is set and the file has shrunk. This also runs before each change, which would otherwise hide the
+    /// evidence.
     fn compare(&self, written: &Written, with_length: bool) {
         if with_length && self.file.len().is_ok_and(|len| len < written.len) {
             self.lose(CUT_SHORT);
@@ -201,7 +204,8 @@ impl DiskFile for WatchedFile {
         result
     }
 
-    /// After a failed sync the kernel may drop any earlier write, which says nothing about damage.
+    /// Syncs the file. On failure, forgets what the file should contain, because the kernel may then
+    /// drop any earlier write, and that must not count as damage.
     fn sync(&self) -> io::Result<()> {
         self.file.sync().inspect_err(|_| {
             let mut written = self.written.lock();

@@ -14,20 +14,21 @@ use super::partition_point;
 /// A set of positions in a key, one bit each.
 type Columns = u64;
 
-/// The columns of a chunk that is not compressed.
+/// The mask of an uncompressed chunk, which stores every byte position of its keys.
 const ALL: Columns = Columns::MAX;
 
 /// A chunk grows by this many keys. Doubling would leave a third of the memory of random keys unused.
 const GROWTH_KEYS: usize = if cfg!(test) { 2 } else { 32 };
 
-/// At least one key, in ascending order.
+/// A compressed run of one or more keys, in ascending order.
 #[derive(Debug)]
 pub(crate) struct Chunk {
-    /// The last key, in full. It also supplies the columns that are not kept.
+    /// The last key, in full. It also supplies the bytes that all keys share, which are not stored per
+    /// key.
     last: Key,
-    /// The columns that are stored for each key. Never empty.
+    /// The mask of the byte positions that are stored for each key. Never empty.
     kept: Columns,
-    /// The kept columns of each key.
+    /// For each key in order, its bytes at the positions in `kept`.
     bytes: Vec<u8>,
 }
 
@@ -110,8 +111,8 @@ impl Chunk {
         if self.kept == ALL || wanted.len() != last.len() {
             return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
         }
-        // Keys are compared in compressed form, up to the first constant column in which the bound
-        // differs.
+        // Compare keys in compressed form, up to the first byte position at which all keys agree but the
+        // bound differs. That position breaks any tie.
         let first = positions(differing(wanted, last) & !self.kept).next();
         let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
         let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));

@@ -17,19 +17,20 @@ pub(crate) use self::chunk::Chunk;
 /// list.
 const CHUNK_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 };
 
-/// The set. All keys given to it have its width; bounds may have any.
+/// A sorted set of fixed-width keys. All keys passed to it must have that width, but range bounds may
+/// have any.
 #[derive(Debug)]
 pub(crate) struct KeySet {
     width: usize,
-    /// In order.
+    /// The chunks of keys, in ascending order.
     chunks: VecDeque<Chunk>,
-    /// The [`prefix`] of each chunk's last key. A search reads these instead of one cold cache line in
-    /// each of a dozen chunks.
+    /// The [`prefix`] of each chunk's last key. A binary search reads this compact list, which avoids a
+    /// cache miss in each of the dozen chunks that it probes.
     fences: VecDeque<u64>,
 }
 
-/// The gap before a key: its chunk, and its place there. After the last key, that is the end of the
-/// last chunk.
+/// The position just before a key: the index of its chunk, and its index in that chunk. The position
+/// after the last key is the end of the last chunk.
 type Gap = (usize, usize);
 
 /// Returns the first bytes of a key, padded with zeros. Keys with different prefixes sort as their
@@ -90,7 +91,8 @@ impl KeySet {
         let chunk_is_before = |at: usize| {
             is_before(self.fences[at].cmp(&wanted).then_with(|| self.chunks[at].last().cmp(bound)))
         };
-        // Most keys are added at the end, and looked for at the beginning.
+        // Check both ends first, because most keys are added at the end, and most lookups are at the
+        // beginning.
         let Some(last) = self.chunks.len().checked_sub(1).filter(|last| !chunk_is_before(*last))
         else {
             return self.end();

@@ -18,8 +18,8 @@ use crate::read::scan::Direction;
 use crate::read::view::{ReadView, RowReader};
 
 impl RowReader<'_> {
-    /// Reads a customer's default address from the layers, as a cache entry valid since revision
-    /// `since`. The entry is empty if they have none.
+    /// Reads a customer's default address from the memtables or the state file, as a cache entry valid
+    /// since revision `since`. The entry is empty if they have none.
     pub(crate) fn default_address(&self, customer: UserId, since: u64) -> Result<CachedRow, Error> {
         let end =
             |revision, id| Bound::Included(Key::of(&(customer, revision, AddressId::new(id))));

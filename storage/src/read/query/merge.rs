@@ -1,4 +1,4 @@
-//! K-way merge of index scans in ticket order.
+//! K-way merge of index scans, ordered by the revision that created each row.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -37,7 +37,7 @@ impl IndexPrefix {
     }
 }
 
-/// Tickets from the first on, up to but not including the second.
+/// A range of creation revisions, from `first` up to but not including `end`.
 #[derive(Clone, Copy)]
 pub(super) struct TicketRange {
     pub(super) first: Revision,
@@ -101,7 +101,7 @@ impl ReadView {
     }
 }
 
-/// A cursor as a heap sorts it: what a list shows first is the greatest.
+/// A cursor wrapped for a max-heap, so that the row that comes first in the list sorts as the greatest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum HeapKey<I> {
     Ascending(Reverse<Cursor<I>>),

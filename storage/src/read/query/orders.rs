@@ -23,8 +23,8 @@ use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
-/// Pools of one product whose orders are merged: each costs a scan, even if it is empty. For a
-/// product with more, all orders are searched.
+/// The most stock pools of one product whose order indexes are merged: each costs a scan, even if it is
+/// empty. For a product with more pools, all orders are searched.
 const POOLS_MAX: usize = 64;
 
 /// The position of an order in a list.
@@ -44,21 +44,23 @@ pub struct OrderFilter {
     pub customer: Option<UserId>,
     /// In this status.
     pub status: Option<Status>,
-    /// With a line on this pool, or on a variant of this sale.
+    /// Only orders with a line from this stock pool, or from a variant of this sale.
     pub pool: Option<PoolId>,
     /// With a line of this product or of one of its variants, in any pool.
     pub product: Option<ProductId>,
-    /// With goods that are shipped, or without.
+    /// Only orders that have goods to ship (`true`), or only those that have none (`false`).
     pub has_parcel: Option<bool>,
-    /// Whose parcel has to wait beyond this day, or does not.
+    /// Only pre-orders whose parcel must wait beyond the given day (`true`), or only the other orders
+    /// (`false`).
     pub pre_order: Option<(bool, Date)>,
-    /// Being packed, or not.
+    /// Only orders that are being packed (`true`), or only the others (`false`).
     pub is_packed: Option<bool>,
-    /// Mere reservations, or all other orders.
+    /// Only reservations, which are unpaid orders that do not bind their buyer yet (`true`), or only the
+    /// other orders (`false`).
     pub is_reservation: Option<bool>,
-    /// Listed for staff for one of these reasons.
+    /// Only orders that need the attention of staff for one of these reasons.
     pub concerns: Option<&'static [Concern]>,
-    /// Placed later than this ticket.
+    /// Only orders that were placed after this revision.
     pub ticket_after: Option<Revision>,
     /// Placed later than this instant of log time.
     pub placed_after: Option<Millis>,

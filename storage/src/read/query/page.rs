@@ -8,9 +8,9 @@ pub(super) const EXAMINED_MAX: usize = 1000;
 /// The position of a row in a list, which is ordered by the log entry that created it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Cursor<I> {
-    /// The log entry; an order's ticket.
+    /// The revision of the log entry that created the row.
     pub ticket: Revision,
-    /// The row.
+    /// The row's id.
     pub id: I,
 }
 

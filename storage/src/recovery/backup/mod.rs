@@ -22,18 +22,18 @@ use serde::{Deserialize, Serialize};
 pub use self::read::Backup;
 pub use self::write::BackupWriter;
 
-/// The format of a plain backup, which release 0.1.0 reads. Format 2 ends after the rows, and the head
-/// of format 1 has no checksum either.
+/// The format version of an unencrypted backup, which release 0.1.0 can read. Of the older versions, 2
+/// ends after the rows, and 1 also lacks a header checksum.
 const PLAIN: u32 = 3;
 /// The format of an encrypted backup.
 const ENCRYPTED: u32 = 4;
 /// What every backup file begins with.
 pub const MAGIC: &[u8; 17] = b"firstcome backup\n";
-/// Every release refuses a longer head.
+/// The maximum size of a backup's header. Every release refuses a longer one.
 const HEAD_BYTES_MAX: u32 = 64 << 10;
 /// The name under which the attachment is sealed, so that it cannot be mistaken for a part of the body.
 const ATTACHMENT: &str = "backup attachment";
-/// Fast, and small enough.
+/// The zstd compression level: fast, and the output is small enough.
 pub(crate) const ZSTD_LEVEL: i32 = 3;
 
 /// What a backup says about itself.
@@ -45,7 +45,7 @@ pub struct BackupHeader {
     pub release: String,
     /// The cluster it is of.
     pub cluster_uuid: String,
-    /// Changes when that cluster is restored or recovered.
+    /// The cluster's incarnation, a number that changes with each restore or recovery.
     pub incarnation: u32,
     /// The node that wrote it.
     pub node: String,
@@ -55,7 +55,7 @@ pub struct BackupHeader {
     pub revision: u64,
     /// Log time of that entry, in ms since 1970.
     pub log_time_ms: i64,
-    /// The state hash there, as `cluster hash` shows it.
+    /// The state hash at the backup's revision, as `cluster hash` shows it.
     pub hash: String,
     /// The versions of the master key that it needs; release 0.1.0 does not say.
     #[serde(default)]

@@ -17,7 +17,7 @@ use crate::state::snapshot::SnapshotReader;
 /// Makes the parts of a backup.
 pub struct BackupWriter {
     next: Stage,
-    /// As JSON.
+    /// The backup's header, as JSON.
     head: String,
     rows: SnapshotReader,
     files: OrderFiles,

@@ -35,7 +35,8 @@ pub struct FileName {
     pub revisions: RangeInclusive<u64>,
     /// None of its entries is later than this.
     pub time: Millis,
-    /// Who uploaded it. Only files in a bucket have that, from feature level 7 on.
+    /// The fencing token of the leader that uploaded the file. Only files in a bucket have one, from
+    /// feature level 7 on.
     pub writer: Option<Writer>,
 }
 
@@ -64,11 +65,11 @@ impl fmt::Display for FileName {
     }
 }
 
-/// The fencing token of one leadership that uploads the log: `NUMBER.ID`. A greater one displaces
-/// all lesser ones.
+/// The fencing token under which a leader uploads the log, written as `NUMBER.ID`. A greater token
+/// supersedes all lesser ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Writer {
-    /// Counts up from 1 in each history.
+    /// A counter that starts at 1 in each incarnation of the cluster.
     pub number: u64,
     /// Orders two writers that have taken the same number.
     pub id: u64,
@@ -88,8 +89,9 @@ impl fmt::Display for Writer {
     }
 }
 
-/// Removes the files that a writer has uploaded beyond the point at which a greater one took over. The
-/// greater one had not seen them, so they may belong to another line of the log.
+/// Removes the files that a writer uploaded beyond the revision at which one with a greater fencing
+/// token took over. The successor had not seen them, so they may belong to a diverging branch of the
+/// log.
 pub fn remove_fenced(files: &mut Vec<FileName>) {
     if armed(Bug::FencedFilesRead) {
         return;
@@ -114,7 +116,7 @@ pub fn remove_fenced(files: &mut Vec<FileName>) {
 /// Consecutive committed entries.
 #[derive(Clone, Debug)]
 pub struct Batch {
-    /// At least one.
+    /// The log entries, of which there is at least one.
     pub entries: Vec<Entry>,
     /// The state hash after the last of them, if the node still knew it.
     pub hash: Option<StateHash>,
@@ -122,7 +124,7 @@ pub struct Batch {
 
 #[derive(Serialize, Deserialize)]
 struct BatchHeader {
-    /// `CLUSTER.INCARNATION`
+    /// The cluster and incarnation that the file belongs to, as `CLUSTER.INCARNATION`.
     history: String,
     first: u64,
     hash: Option<u128>,

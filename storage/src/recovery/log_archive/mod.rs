@@ -29,7 +29,7 @@ use crate::recovery::cipher::{Cipher, Encryption};
 /// The file being written. Always the same name, so that what a crash left is overwritten.
 const PART: &str = "part";
 
-/// One node's folder.
+/// Writes one node's folder of the log archive.
 #[derive(Clone, Debug)]
 pub struct ArchiveWriter {
     folder: PathBuf,
@@ -47,7 +47,8 @@ impl ArchiveWriter {
 
     /// Makes the folder if necessary, and returns the last revision that is durable in it.
     pub fn resume(&self) -> Result<Option<u64>, Error> {
-        // The last attempt may have ended between its rename and its sync.
+        // Sync the folder, because the last write may have been interrupted between its rename and its
+        // sync.
         let made = RealDisk.make_dir(&self.folder).and_then(|()| RealDisk.sync_dir(&self.folder));
         made.map_err(|error| Error::io(&self.folder, error))?;
         Ok(files(&self.folder)?.last().map(|file| *file.name.revisions.end()))
@@ -206,8 +207,8 @@ impl Archive {
     }
 
     /// Finds the first revision after `revision` at which files have different entries, as they do if
-    /// two clones have written one history. Returns a view for each of those entries, without the files
-    /// that contradict it. Returns none if all readable files agree.
+    /// two clones have written to one archive. Returns one archive for each version of that entry,
+    /// without the files that contradict it. Returns an empty list if all readable files agree.
     pub fn branches_after(&self, revision: u64) -> Vec<Self> {
         let Some(fork) = self.first_fork(revision) else { return Vec::new() };
         let entry_of = |file: &ArchiveFile| {
@@ -295,7 +296,8 @@ impl ArchiveFile {
     }
 }
 
-/// Returns the name of a history in folders and files: `CLUSTER.INCARNATION`.
+/// Returns the name that identifies one incarnation of a cluster in the archive's folders and files:
+/// `CLUSTER.INCARNATION`.
 pub fn history(cluster_uuid: &str, incarnation: u32) -> String {
     format!("{cluster_uuid}.{incarnation}")
 }

@@ -20,7 +20,8 @@ use crate::memory::live_index::LiveIndexes;
 /// key.
 const REMOVED: u8 = 0;
 const ADDED: u8 = 1;
-/// The key is the chunk's last. Its columns follow, and then its length-prefixed bytes.
+/// A record that holds a compressed chunk of keys. Its key is the chunk's last, followed by the mask of
+/// stored byte positions, and then the length-prefixed bytes.
 const CHUNK: u8 = 2;
 
 /// Chunks that are copied under one lock.
@@ -71,7 +72,8 @@ fn take_head(rest: &mut &[u8]) -> Option<(u8, u8, Key)> {
     Some((kind, index, Key::from_slice(rest.split_off(..usize::from(length))?)?))
 }
 
-/// How far a file's chunks reach: all indexes before this position, and this index up to a key.
+/// How far the in-memory indexes have been copied to an index file: all indexes before this position,
+/// and the one at this position up to a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(super) struct Cursor(u8, Option<Key>);
 
@@ -124,7 +126,7 @@ fn mark(is_complete: bool, meta: &StateMeta) -> [u8; 16] {
     xxh3_128(&codec::encode(&(is_complete, meta))).to_le_bytes()
 }
 
-/// A file, up to the end of a batch.
+/// An open index file, positioned at the end of a batch.
 pub(super) struct BatchFile {
     file: Arc<dyn DiskFile>,
     at: u64,

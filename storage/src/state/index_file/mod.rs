@@ -30,26 +30,28 @@ use crate::error::Error;
 use crate::memory::live_index::LiveIndexes;
 use crate::seeded;
 
-/// The file is rewritten when its changes exceed the size of its chunks divided by this. A change
-/// is twice as long as a key in a chunk, and many times slower to load.
+/// The index file is rewritten when its appended changes exceed the size of its key chunks divided by
+/// this number. A change is twice as long as a key in a chunk, and many times slower to load.
 const CHANGES_PART: usize = 4;
-/// Bounds the memory of a slice, and the changes of a small file, whatever the settings are.
+/// Whatever the settings are, this limits the bytes of keys that one checkpoint copies to a new index
+/// file, and the bytes of changes that a small file collects before it is rewritten.
 const SLICE_BYTES_MAX: usize = 64 << 20;
-/// Checkpoints between a failure and the next attempt.
+/// How many checkpoints pass after a failed write of the index file before it is tried again.
 const PAUSE_CHECKPOINTS: u32 = if cfg!(test) { 2 } else { 300 };
 
-/// Keeps the file up to date.
+/// Keeps the file that stores the in-memory indexes up to date.
 pub(crate) struct IndexFile {
     dir: Arc<LockedDir>,
     slice_bytes: usize,
     /// The complete file, up to date with the last checkpoint.
     current: Option<BatchFile>,
-    /// The file that will replace it, and how far its chunks go.
+    /// The file that is being written to replace `current`, and how far the indexes have been copied to
+    /// it.
     next: Option<(BatchFile, Cursor)>,
     pause: u32,
 }
 
-/// Chunks that were copied for the next file.
+/// The part of the in-memory indexes that one checkpoint copies to the new index file.
 pub(crate) struct Slice(Batch);
 
 /// Loads the in-memory indexes of the checkpoint `meta` from the index file, without writing.
@@ -84,9 +86,9 @@ impl IndexFile {
         self.current.is_none() && self.next.is_some()
     }
 
-    /// Copies the next slice of the indexes for a new index file, and starts such a file if one is
-    /// needed. `None` if none is being written. A checkpoint calls this before it takes the
-    /// changes, which must include all that the slice has seen.
+    /// Copies the next part of the in-memory indexes for a new index file, and starts such a file if one
+    /// is needed. Returns `None` if none is being written. A checkpoint calls this before it takes the
+    /// index changes, which must include every change that the copy reflects.
     pub(crate) fn slice(&mut self, indexes: &RwLock<LiveIndexes>) -> Option<Slice> {
         self.pause = self.pause.saturating_sub(1);
         let is_long = |file: &BatchFile| {

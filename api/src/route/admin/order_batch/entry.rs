@@ -20,17 +20,18 @@ const CHANGED: &str = "changed";
 
 pub(super) struct Entry {
     pub(super) id: OrderId,
-    /// The version that staff saw.
+    /// The version of the order that staff saw when they selected it.
     pub(super) version: u64,
     /// The order when the request began.
     pub(super) order: Option<Arc<Order>>,
     pub(super) result: BatchResult,
-    /// The reply to its command, if that has succeeded.
+    /// The reply to this order's command, if the command succeeded.
     pub(super) reply: Option<Reply>,
 }
 
 impl Entry {
-    /// Reads an order, and leaves it out if it is missing or has changed.
+    /// Reads an order for a batch, and marks it as left out if it is missing or no longer has the given
+    /// version.
     pub(super) fn read(rows: &ReadView, (id, version): (OrderId, u64)) -> Self {
         let order = rows.get::<Order>(id);
         let left_out = match &order {
@@ -48,7 +49,8 @@ impl Entry {
         Self { id, version, order, result, reply: None }
     }
 
-    /// Notes what staff should know about the order before this action.
+    /// Adds warnings to the order's result that staff should see before this action, such as that an
+    /// order to be canceled is being packed.
     pub(super) fn warn(&mut self, rows: &ReadView, action: &BatchAction) {
         let Some(order) = self.included() else { return };
         let warnings = match action {
@@ -78,7 +80,8 @@ impl Entry {
         self.result.left_out = Some(reason.to_owned());
     }
 
-    /// Notes what a command would do to the order, unless that is left out.
+    /// Simulates a command for the order and records its effect in the result. Does nothing if the order
+    /// is left out of the batch.
     pub(super) fn preview(&mut self, call: &Call, action: Action) -> Result<(), Problem> {
         if self.included().is_none() {
             return Ok(());
@@ -103,7 +106,8 @@ impl Entry {
         }
         match series::decide(call, key, &action, Some(self.version)).await? {
             Decided::Done(reply) => {
-                // A replay finds a later version, but must have the same response.
+                // Report the version that staff sent: a retry reads a later version of the order, but
+                // must get the same response.
                 self.result.version = Some(self.version);
                 self.reply = Some(reply);
             }

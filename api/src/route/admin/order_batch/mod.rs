@@ -1,7 +1,8 @@
-//! Staff: one action for a fixed list of orders.
+//! Staff: applies one action to a fixed list of orders.
 //!
-//! A batch has no rule and no row of its own. Each order gets the command that its own route would send, on
-//! the condition that it still has the version which staff saw. A longer list is several requests.
+//! A batch has no domain rule or stored row of its own. Each order gets the command that the
+//! single-order route would send, on the condition that it still has the version which staff saw. A
+//! longer list takes several requests.
 
 mod entry;
 mod parcels;
@@ -80,7 +81,8 @@ async fn run(call: Call) -> Result<ApiResponse, Problem> {
         }
     }
     let replies = entries.iter_mut().filter_map(|entry| entry.reply.take());
-    // If even the newest reply is a replay, this request has changed nothing.
+    // Use the newest reply for the response. If even that one is a replay, this request has changed
+    // nothing.
     let newest = replies.max_by_key(|reply| reply.decided.revision);
     let results = entries.into_iter().map(|entry| entry.result).collect();
     let body =
@@ -188,7 +190,8 @@ async fn cancel(
     request: &NewOrderBatch,
     entries: &mut [Entry],
 ) -> Result<(), Problem> {
-    // Blocking comes first, so that the units of a canceled order cannot go back to the same buyer.
+    // Block the buyers before canceling, so that the units of a canceled order cannot go back to the
+    // same buyer.
     if request.block_buyers {
         block_buyers(call, request.dry_run, entries).await?;
     }
@@ -197,7 +200,7 @@ async fn cancel(
         if request.dry_run
             && let Some(order) = entry.included()
         {
-            // An unpaid order may have a part payment.
+            // An unpaid order can need a refund too, if part of its total has been received.
             let payment = OrderBody::of(order).payment;
             entry.result.refund = if order.status == Status::Paid {
                 Some(payment.refundable)
@@ -228,7 +231,8 @@ async fn block_buyers(call: &Call, is_dry_run: bool, entries: &mut [Entry]) -> R
         }
         match series::decide(call, series::fresh_key(), &block, None).await? {
             Decided::Done(_) => _ = blocked.insert(id, BTreeSet::new()),
-            // The order stays as it is, so that repeating the batch finds it again.
+            // The buyer could not be blocked, so leave their orders unchanged. Repeating the batch then
+            // finds them again.
             Decided::Refused(problem) => {
                 let is_intervention = problem.code() == Code::DrawIntervention;
                 let reason = if is_intervention { problem.cause() } else { "not_blocked" };

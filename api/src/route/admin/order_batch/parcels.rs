@@ -1,7 +1,8 @@
-//! The batches for parcels: packing slips, and the courier's file.
+//! The batch actions for parcels: printing packing slips, and exporting the courier's file.
 //!
-//! Both read the addresses first, and then mark each order if it has not changed. So a request that may not
-//! read them marks nothing, and what it returns is what was marked.
+//! Both read the addresses first, and then mark each order as packed or exported if it has not changed.
+//! So a request that may not read addresses marks nothing, and the response has exactly the orders that
+//! were marked.
 
 use std::borrow::Cow;
 
@@ -25,7 +26,8 @@ use crate::route::admin::order_columns::{PARCEL, parcel};
 use crate::route::admin::order_filter::today;
 use crate::series;
 
-/// Leaves out the orders whose parcels may not leave now, and those without one.
+/// Leaves out of the batch the orders that cannot be shipped now or have no parcel. With
+/// `with_pre_orders`, pre-orders that are not due yet stay in.
 pub(super) fn leave_out_unshippable(
     call: &Call,
     entries: &mut [Entry],
@@ -102,7 +104,7 @@ pub(super) async fn export(
     request: &NewOrderBatch,
     entries: &mut [Entry],
 ) -> Result<Option<String>, Problem> {
-    // Labels may be made ahead of a pre-order's day.
+    // Include pre-orders: their shipping labels may be made before their shipping date.
     leave_out_unshippable(call, entries, true)?;
     leave_out_packed(call, request, entries)?;
     let mut lines = Vec::new();
@@ -147,7 +149,8 @@ async fn mark_exported(call: &Call, entry: &mut Entry) -> Result<(), Problem> {
     entry.decide(call, series::fresh_key(), export).await
 }
 
-/// Marks an order as being packed, if the feature level has that mark.
+/// Marks an order as being packed, in a cluster below feature level 7. Does nothing if the level is too
+/// low for `Feature::Packing`.
 async fn mark_below_level_7(call: &Call, entry: &mut Entry) -> Result<(), Problem> {
     if call.app.node.level().has(Feature::Packing) {
         let pack = Action::OrdersPack(OrdersPack { ids: vec![entry.id] });

@@ -44,7 +44,8 @@ const STREAMS_MAX: u32 = 100;
 /// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
-/// The check period for a connection that is only waiting, as a crowd's connections are.
+/// The interval between timeout checks of a connection that is only waiting, as most are while a crowd
+/// waits for a sale.
 const REST_PERIOD: Duration = Duration::from_secs(15);
 /// How long an evicted connection stays open so that its client can receive GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
@@ -222,22 +223,23 @@ struct State {
     /// The slot of the connection itself.
     slot: Option<Slot>,
     requests: u64,
-    /// Exchanges that have not ended.
+    /// The number of requests whose responses have not been fully sent.
     open: usize,
     /// The number of requests whose handlers are still running.
     unanswered: usize,
     is_own_place_taken: bool,
-    /// Whether an open event stream uses no connection slot.
+    /// Whether the connection has an open event stream that does not count against a connection slot.
     has_free_stream: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
     /// Requests canceled since the last check.
     canceled: u32,
-    /// When each unsent part began to wait for the client, oldest first.
+    /// When each unsent part of a response body began to wait for the client, oldest first.
     unsent: BTreeMap<u64, Instant>,
     /// When the client last accepted a part of a response body.
     sent_at: Option<Instant>,
-    /// The next check is a [`REST_PERIOD`] away.
+    /// Whether the connection is only waiting, so that its next timeout check comes after the longer
+    /// [`REST_PERIOD`].
     rests: bool,
     /// The connection is to be closed.
     closes: bool,
@@ -268,7 +270,8 @@ impl State {
 /// Which connection slot a request uses.
 enum SlotUse {
     Own,
-    /// An event stream that has left the connection's own slot to the next request.
+    /// No slot: the request is an event stream that has released the connection's own slot for the next
+    /// request.
     Free,
     Another {
         _held: Box<dyn Send + Sync>,
@@ -305,8 +308,9 @@ impl Exchange {
         Self { shared: Arc::clone(shared), place, is_answered: false }
     }
 
-    /// Gives up the connection's own slot for the first event stream. The page that listens to it must be
-    /// able to send its click, even if the node has no slot left.
+    /// Releases the connection's own slot if this request holds it and is the connection's first event
+    /// stream. The page that listens to the stream can then still send a purchase, even if the node has
+    /// no slot left.
     fn step_aside(&mut self) {
         let mut state = self.shared.state.lock();
         if matches!(self.place, SlotUse::Own) && !state.has_free_stream {
@@ -371,7 +375,7 @@ impl Drop for Lingering {
     }
 }
 
-/// A response body, in parts.
+/// A response body that is sent in parts of at most `PART_BYTES`.
 struct Parts {
     body: Body,
     rest: Bytes,
@@ -407,7 +411,7 @@ impl HttpBody for Parts {
     }
 }
 
-/// Bytes that wait for the client. hyper drops them once they are sent.
+/// One part of a response body that is waiting to be sent to the client. hyper drops it once it is sent.
 struct Part {
     bytes: Bytes,
     number: u64,

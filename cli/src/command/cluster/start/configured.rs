@@ -43,8 +43,9 @@ pub(super) async fn run(file: &Path) -> anyhow::Result<Exit> {
             }
             false
         });
-        // A node that was killed is a fault that the others survive. One that gives up, as when its
-        // port is in use, needs a person, and the others might wait for it forever.
+        // Keep running if a node was killed, because the others survive that. A node that fails by
+        // itself, as when its port is in use, needs the user's attention, and the others might wait for
+        // it forever.
         if let Some(failure) = failure.filter(|_| exit == Exit::Done) {
             exit = failure;
             terminate(&nodes);

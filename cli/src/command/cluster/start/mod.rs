@@ -12,7 +12,8 @@ use tokio::time::sleep;
 
 /// How often the node processes are checked.
 const LOOK_PERIOD: Duration = Duration::from_millis(200);
-/// A node that ended stays away for this long, so that one can watch the others go on.
+/// How long to wait before restarting a node that has exited, so that the user can watch the others
+/// carry on without it.
 const AWAY: Duration = Duration::from_secs(10);
 
 #[derive(clap::Args)]
@@ -20,7 +21,8 @@ pub(super) struct Args {
     /// Number of nodes.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     nodes: u8,
-    /// Directory for their files; it is created if needed, and the cluster goes on if it was there.
+    /// Directory for the nodes' files; it is created if needed, and an existing cluster in it is
+    /// resumed.
     #[arg(long, value_name = "DIR", default_value = "cluster")]
     dir: PathBuf,
     /// Run the nodes of this settings file instead, as `firstcome init --nodes 3` writes it.
@@ -51,7 +53,7 @@ async fn serve(args: &Args) -> anyhow::Result<Exit> {
         output::line(&format!("  {name}  http://{address}"));
     }
     let dir = args.dir.display();
-    // The examples kill and remove the last node, because the commands talk to the first.
+    // The printed example commands connect to the first node, so they kill and remove the last one.
     let last = members.last().map_or_default(|(name, _)| name.clone());
     let (n1, first) = members.into_iter().next().unwrap_or_default();
     output::line(&format!(

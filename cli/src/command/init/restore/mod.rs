@@ -262,8 +262,9 @@ impl Restore<'_> {
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
         let Self { paths, address, answers, request, ref master, ref input } = *self;
         paths.require_no_data()?;
-        // A history is numbered by the second in which it begins. Waiting for the next one keeps a
-        // script's restores apart, so that they cannot share a claim.
+        // Wait for the next second. A restore's incarnation number is the second in which it begins, so
+        // two quick restores by a script could otherwise get the same number, and share a claim file in
+        // the bucket.
         let elapsed_ms = firstcome_terminal::rfc3339::now_ms().rem_euclid(1000).unsigned_abs();
         tokio::time::sleep(Duration::from_millis(1000 - elapsed_ms)).await;
         let staging = Staging::new(Path::new(&paths.data))?;

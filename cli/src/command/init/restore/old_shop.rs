@@ -24,10 +24,11 @@ use crate::host::settings::SettingsFile;
 
 pub(super) struct OldShop {
     pub(super) level: Level,
-    /// `None` for a backup of release 0.4.0 or earlier, or of a host with certificate files.
+    /// The old host's saved settings. `None` for a backup of release 0.4.0 or earlier, or of a host with
+    /// certificate files.
     host: Option<SavedHost>,
     acme: Arc<Acme>,
-    /// `None` below level 5, and for a shop that orders no certificates.
+    /// The shop's DNS names. `None` below feature level 5, and for a shop that orders no certificates.
     names: Option<Arc<ShopNames>>,
     profile_url: Option<String>,
     members: Vec<Peer>,
@@ -165,7 +166,8 @@ impl OldShop {
             (cluster_at(&peer, keys).await.as_deref() == Some(cluster_uuid)).then_some(peer)
         });
 
-        // A firewall may hide the peer port from this host, but the port for challenges is public.
+        // Also probe the HTTP port for ACME challenges: it is public, while a firewall may hide the peer
+        // port from this host.
         let http = self.host.as_ref().and_then(|it| it.ports?.http).unwrap_or(80);
         let as_name = ips.iter().map(async |ip| {
             let address = SocketAddr::new(*ip, http);

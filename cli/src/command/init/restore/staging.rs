@@ -9,7 +9,8 @@ use firstcome_terminal::exit::{Exit, ExitError};
 
 use crate::command::backup::source::Source;
 
-/// The data is one level below this, where nothing mistakes it for the data of a node.
+/// The name of the staging directory. The restored data is one level below it, so that it is not
+/// mistaken for a node's data.
 const DIR: &str = ".restoring";
 
 /// A staging directory. Dropping it removes it, and the empty directories that were created for it.

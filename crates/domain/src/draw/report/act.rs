@@ -8,31 +8,33 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// The most acts that have their own time. A further one adds to the last of its kind.
+/// The most staff interventions that a draw lists separately, each with its time. Beyond that, a new one
+/// is added to the count of the latest of its kind.
 const ACTS_MAX: usize = 100;
 
-/// What staff did. `docs/reference/draws.md` defines each.
+/// The kind of a staff intervention in a draw. `docs/reference/draws.md` defines each kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum ActKind {
     /// The sale was paused at its opening or later, or its product was not on offer.
     Pause,
-    /// It was closed while units could still pass to entrants, or is to close sooner.
+    /// Staff closed the sale while units could still pass to entrants, or set an earlier closing time.
     Closing,
-    /// Units were taken out.
+    /// Staff took units out of the sale while entrants were waiting.
     UnitsWithdrawn,
-    /// Units were put into an empty draw once its order was known, or came out of scrap.
+    /// Staff added units to a draw without stock once the order of its entrants was known, or restocked
+    /// scrapped units.
     UnitsHeldBack,
     /// A winner's units went back into stock, although the buyer did not ask for that.
     UnitsTakenBack,
-    /// The price, the limit, the time to pay or the admission changed.
+    /// Staff changed the sale's price, limit per customer, time to pay or admission rules.
     Terms,
-    /// The item changed, or the terms of its product.
+    /// Staff changed the item on offer, or the terms of its product.
     Item,
     /// The shipping rules got worse.
     Shipping,
     /// A setting changed that buyers depend on.
     Settings,
-    /// An order was placed for somebody, or a winner's was changed.
+    /// Staff placed an order for a customer, or changed a winner's order.
     Order,
     /// An entrant's account was changed.
     Account,
@@ -57,18 +59,20 @@ impl ActKind {
     }
 }
 
-/// One or more acts of a kind.
+/// One or more staff interventions of the same kind in a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Act {
-    /// When the first of them was.
+    /// When the first of these interventions happened.
     pub at: Millis,
-    /// What they were.
+    /// The kind of these interventions.
     pub kind: ActKind,
-    /// Units, for the kinds that are about units; otherwise commands.
+    /// The number of units affected, for the kinds of intervention that move units; otherwise the number
+    /// of staff commands.
     pub count: u64,
 }
 
-/// The acts of one draw, from level 4 on. It exists from the first act, or else from the freeze.
+/// The staff interventions in one draw, from feature level 4 on. The row is created at the first
+/// intervention, or when the list of entrants is frozen if that is earlier.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawActs {
     /// The draw's sale.

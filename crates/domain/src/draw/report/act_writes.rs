@@ -1,4 +1,4 @@
-//! Writes the row of a draw's acts.
+//! Writes the row that lists the staff interventions in a draw.
 
 use std::sync::Arc;
 

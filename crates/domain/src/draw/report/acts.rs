@@ -1,7 +1,8 @@
-//! Finds the acts (interventions in a draw) of a staff command, in the rows that it wrote.
+//! Detects how a staff command has intervened in a draw, by comparing the rows that it wrote with their
+//! old values.
 //!
-//! Each kind of row is compared whole, after the fields that are known to be harmless have been set
-//! aside. So a new command, or a new field, counts until somebody decides otherwise.
+//! Whole rows are compared, ignoring only the fields that are known to be harmless. So a new command or
+//! field counts as an intervention until somebody declares it harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,7 +29,7 @@ use crate::user::row::{User, UserStatus};
 use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 
-/// The acts of one command in one draw, each with its count.
+/// The kinds of intervention that one command made in one draw, each with its count.
 type Found = BTreeMap<ActKind, u64>;
 
 /// Detects how this staff command has intervened in any draw, and records that in the draw's acts.
@@ -113,8 +114,8 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
     let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
-    // Passing over an entrant does not count as shown: they may be served
-    // later, with fewer units and no trace.
+    // Merely skipping an entrant does not count as shown in the report: they may be served later with
+    // fewer units, which leaves no trace.
     let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
@@ -145,7 +146,8 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
     let closes = new.closed && !old.is_over(draft.now());
     // Unpaid orders keep their own copy of the terms, so most changes matter only while entrants wait.
     let kind = |detail| match detail {
-        // Entrants are told of a postponement, units are counted as they move, and tax is a setting.
+        // These changes are not interventions here: entrants are notified of a postponed opening, units
+        // are counted by their stock movements, and tax is checked with the settings.
         Detail::Opening | Detail::Units | Detail::Tax => None,
         Detail::Item | Detail::ShipsFrom => Some(ActKind::Item),
         Detail::Shipping => Some(ActKind::Shipping),
@@ -159,7 +161,8 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
     let products = base.get::<Product>(old.product).zip(after.get::<Product>(old.product));
     let others = [
         (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
-        // A call-off needs no act, because the report already shows the places whose orders it cancels.
+        // Calling off the sale is not recorded as an intervention, because the report already shows the
+        // places whose orders it cancels.
         (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
         (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new) != *old),
         (
@@ -341,7 +344,8 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         show_customers: _,
         buyer_mails_per_day: _,
         is_daily_mail_off: _,
-        // The entries of a draw get no short hold.
+        // This setting cannot affect entrants, because orders won in a draw get no early deadline (short
+        // hold).
         commit_within_ms: _,
         code_login,
         is_checkout_external,
@@ -399,8 +403,8 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
     let base = draft.base();
     let sale = draw.sale;
-    // Adding the first units after the draw is an act: staff know the order, and
-    // could have closed the sale unnoticed.
+    // Adding a draw's first units after the shuffle is an intervention: staff already know who would
+    // win, and could have closed the sale unnoticed instead.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
     let is_empty = units.is_some_and(|it| it.at_freeze.saturating_add(it.added) == it.withdrawn);
     let is_untouched = draw.randomness.is_some() && draw.cursor == 0 && is_empty;
@@ -421,7 +425,8 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
                         .map_or(0, |line| it.quantity.saturating_sub(asked(line).into())),
                 )
             }
-            // Restocking scrapped units is the only way to bring units back without an order, so record it.
+            // Restocking scrapped units is the only way to bring units back without an order, so record
+            // it as an intervention.
             (UnitState::Scrapped, UnitState::Available, _) if draw.root.is_some() => {
                 (ActKind::UnitsHeldBack, it.quantity)
             }

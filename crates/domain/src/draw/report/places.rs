@@ -1,4 +1,5 @@
-//! The status of each place in a draw, from its entry to the end of its order.
+//! Tracks the status of each place (a position in the drawn order), from its waitlist entry until the
+//! resulting order ends.
 
 use std::collections::BTreeMap;
 
@@ -119,7 +120,8 @@ pub(crate) fn lower(draft: &mut Draft<'_>, entry: &WaitlistEntry, quantity: u32)
 pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {
-            // Staff have undone the removal, but it still counts as an intervention.
+            // This new order undoes the removal of the place by staff, but that must still count as an
+            // intervention.
             act_writes::record(draft, place.sale, ActKind::Order);
         }
         let quantity = line.quantity;

@@ -1,5 +1,5 @@
-//! The rows of a draw report: its totals, its places, and what happened to places before their
-//! turn.
+//! The rows of a draw report: its totals, its places, and what happened to entries before the draw
+//! reached them.
 
 use std::collections::BTreeMap;
 
@@ -23,13 +23,14 @@ pub struct DrawReport {
     pub product: ProductId,
     /// The state of the sale.
     pub state: ReportState,
-    /// The log entry that last changed it, or one of its places.
+    /// The log entry that last changed this report or one of its places.
     pub revision: Revision,
-    /// The terms at the freeze.
+    /// The sale's terms when the list of entrants was frozen.
     pub terms: DrawTerms,
     /// Changes to the terms since the freeze, while entrants were waiting.
     pub changes: Vec<TermsChange>,
-    /// Earlier draws of the same product that have [`Units::past_entrants`].
+    /// Earlier draws of the same product in which units bypassed waiting entrants
+    /// ([`Units::past_entrants`]).
     pub earlier_draws: Vec<SaleId>,
     /// What became of the units.
     pub units: Units,
@@ -40,15 +41,15 @@ pub struct DrawReport {
 /// The state of a report's sale.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ReportState {
-    /// Places may still get their turn.
+    /// The sale is still open, so the draw may serve further entrants.
     Serving,
-    /// No more places get a turn.
+    /// The sale has closed, so the draw serves no more entrants.
     Closed,
     /// Closed, and all unshipped orders are canceled.
     CalledOff,
 }
 
-/// The terms on which entrants wait.
+/// The terms of a sale that apply to the entrants of its draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawTerms {
     /// When the list was frozen.
@@ -72,7 +73,7 @@ pub struct TermsChange {
     pub terms: DrawTerms,
 }
 
-/// What staff can change while entrants wait.
+/// A term of a sale that staff can change while the entrants of its draw wait.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Term {
     /// The price.
@@ -85,21 +86,21 @@ pub enum Term {
     Shipping,
 }
 
-/// What became of a draw's units since its freeze.
+/// What became of a draw's units since its list of entrants was frozen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Units {
-    /// Available at the freeze.
+    /// Units that were available when the list of entrants was frozen.
     pub at_freeze: u64,
     /// Put in by staff.
     pub added: u64,
-    /// Taken out or scrapped by staff while they were free.
+    /// Available units that staff took out or scrapped.
     pub withdrawn: u64,
-    /// Ordered by places of the draw, and not back in stock.
+    /// Units that winners of the draw ordered, and that are not back in stock.
     pub to_the_draw: u64,
     /// Ordered by all other buyers, and not back in stock.
     pub to_others: u64,
-    /// Withdrawn, given to others or left over at the closing, although an entry of the draw could
-    /// have been served.
+    /// Units that bypassed an entrant who could have been served: they were withdrawn, given to other
+    /// buyers, or left over when the sale closed.
     pub past_entrants: u64,
 }
 
@@ -112,22 +113,22 @@ impl Units {
     }
 }
 
-/// What became of a place.
+/// What became of the entrant at one place of a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum PlaceStatus {
-    /// It has an unpaid order.
+    /// The entrant has an unpaid order.
     Holding,
     /// Its order was paid.
     Paid,
     /// Its order expired, or its payment failed.
     Unpaid,
-    /// Its buyer gave it up.
+    /// The entrant left the draw, or canceled their order.
     Left,
-    /// Its buyer had reached the limit.
+    /// The entrant had already reached the limit per customer.
     OverLimit,
-    /// The cursor passed it, and it is still waiting.
+    /// The draw skipped the entrant, who is still waiting.
     Waiting,
-    /// Staff or a setting took away its turn, or some of its units.
+    /// Staff or a setting took away the entrant's chance to order, or some of their units.
     RemovedByShop,
 }
 
@@ -169,28 +170,31 @@ impl DrawReport {
     }
 }
 
-/// A place that the cursor has reached.
+/// A position in the drawn order that the draw has already processed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawPlace {
     /// The draw's sale.
     pub sale: SaleId,
-    /// From 0.
+    /// The position in the drawn order, from 0.
     pub place: u32,
-    /// Units ordered or, without an order, units asked for. 0 if its entry was deleted below level 3.
+    /// The units ordered or, without an order, the units asked for. It is 0 if the waitlist entry was
+    /// deleted below feature level 3.
     pub quantity: u32,
     /// What became of it.
     pub fate: PlaceStatus,
-    /// Staff have blocked it, so if it ends without a purchase, it counts as removed by the shop.
+    /// Whether staff have blocked this place's entrant or order. If the place then ends without a
+    /// purchase, it counts as removed by the shop.
     #[serde(rename = "is_hindered")] // The field's name in dumps.
     pub is_blocked_by_staff: bool,
 }
 
-/// What happened to a place before the cursor reached it. Its entry may be gone by then.
+/// What happened to an entrant before the draw reached their place. It is stored separately because the
+/// waitlist entry may be deleted by then.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EarlyStatus {
     /// The draw's sale.
     pub sale: SaleId,
-    /// The index of its leaf.
+    /// The index of the entry's leaf in the draw's Merkle tree.
     pub index: u32,
     /// The quantity that its entry asked for.
     pub quantity: u32,
@@ -208,8 +212,8 @@ pub struct RemovedAhead {
     pub entries: BTreeMap<u32, u32>,
 }
 
-/// The places of a draw whose unpaid order was closed in the seller's other shop. They are among those that
-/// are `RemovedByShop`, but the buyer may have closed the order. From level 5 on.
+/// Counts the winners of a draw whose unpaid order was closed in the seller's other shop. Their places
+/// count as `RemovedByShop`, although the buyer may have closed the order. From feature level 5 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClosedPlaces {
     /// The draw's sale.
@@ -231,7 +235,7 @@ impl Row for ClosedPlaces {
 }
 
 indexes! {
-    /// The draws of a product that have [`Units::past_entrants`].
+    /// The draws of a product in which units bypassed waiting entrants ([`Units::past_entrants`]).
     DrawsPastEntrants(1123, "draws_past_entrants", IndexKind::Stored): (ProductId, SaleId);
 }
 

@@ -1,4 +1,4 @@
-//! Changes of the terms while entrants wait, whichever rule made them.
+//! Records changes of a sale's terms in its draw report while entrants wait, whichever rule made them.
 
 use super::row::{DrawReport, DrawTerms, LISTED_MAX, ReportState, Term, TermsChange};
 use crate::draft::Draft;

@@ -1,4 +1,5 @@
-//! The units of a draw, from its freeze to its closing and beyond.
+//! Counts what becomes of a draw's units, from the freezing of its list of entrants until after the sale
+//! has closed.
 
 use super::row::{DrawReport, DrawTerms, DrawsPastEntrants, LISTED_MAX, ReportState, Units};
 use super::{act_writes, places};
@@ -13,12 +14,12 @@ use crate::stock::row::{Movement, Pool, PoolId, Reason, UnitState};
 use crate::view::View as _;
 use crate::waitlist::heads;
 
-/// Whose units move.
+/// On whose behalf units move, for the counts in a draw's report.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Party {
     #[default]
     Shop,
-    /// A place of the draw.
+    /// A winner of the draw.
     Draw,
     /// Any other buyer.
     Other,

@@ -26,13 +26,14 @@ use crate::{draw, purchase, requests};
 
 /// Units in the draw.
 const UNITS: u64 = 500;
-/// The longest time for all to enter: five million at 500 a second, and less than tokens last.
+/// The time limit for all entrants to enter the draw. It allows five million at 500 a second, and is
+/// shorter than their tokens' lifetime.
 const ENTERING: Duration = Duration::from_hours(3);
 
 /// What was measured.
 pub(super) struct Drawn {
     entries: Measured,
-    /// The leaves of the draw.
+    /// The number of entries in the draw.
     entrants: u64,
     opening: Opening,
     verify_seconds: f64,
@@ -106,7 +107,8 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
     })
 }
 
-/// Runs `firstcome verify draw` as a buyer would: its seconds, and what it said if it failed.
+/// Runs `firstcome verify draw` as a buyer would. Returns the seconds that it took, and its output if it
+/// failed.
 async fn verify(address: String) -> anyhow::Result<(f64, Option<String>)> {
     let program = std::env::current_exe().context("cannot find the path of this program")?;
     // `--order` makes the verifier compute every place, and write them to a file.
@@ -143,7 +145,8 @@ impl Drawn {
         })
     }
 
-    /// The figures as text, with the elections that there were during the purchases.
+    /// Formats the draw's results as text, including the number of leader elections during the
+    /// purchases.
     pub(super) fn to_text(&self, to_purchases: Option<f64>, elections: u64) -> String {
         let Self { entries, entrants, opening, .. } = self;
         let mut lines = vec![

@@ -23,11 +23,11 @@ pub(super) struct Opening {
     pub(super) winners: u64,
     /// Entries that are still in line.
     pub(super) waiting: u64,
-    /// This duration and the next two are measured in log time.
+    /// The log time from the freezing of the draw's list until its randomness was recorded.
     freeze_to_randomness_ms: i64,
     randomness_to_first_order_ms: i64,
     randomness_to_last_order_ms: i64,
-    /// By the clock: from asking for the opening until a read showed all winners.
+    /// The wall-clock time from requesting the opening until a read showed all winners.
     observed_ms: u64,
 }
 

@@ -10,7 +10,7 @@ use super::browser::{Browser, Failure, Page, next_part};
 use crate::html::{Form, attribute};
 use crate::label;
 
-/// The label of a click that has won a unit, and of one that was too late.
+/// The response label of a click that has won a unit. `SOLD_OUT` is that of a click that was too late.
 pub(super) const WON: &str = "303";
 pub(super) const SOLD_OUT: &str = "409 sold_out";
 /// How long the page waits for the response to a form before it sends the form again.

@@ -26,7 +26,7 @@ struct Visitor {
     delay: Duration,
     /// Makes the buyer click. It carries the time of the opening.
     signal: oneshot::Sender<Instant>,
-    /// Ends with the browser, so that its connection stays open.
+    /// The buyer's task. It returns the browser, so that the connection stays open after the task ends.
     task: JoinHandle<Browser>,
 }
 

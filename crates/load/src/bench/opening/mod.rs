@@ -38,8 +38,9 @@ use super::{accounts, until_interrupted};
 use crate::local_cluster::LocalCluster;
 use crate::{requests, usage};
 
-/// Each browser has its own address and the limits of a real one. Only the set-up needs more: one admin
-/// creates all variants, and the accounts count as purchases from one address.
+/// The nodes' arguments. Each browser has its own IP address and the normal rate limits. Two limits are
+/// relaxed for the set-up: one admin creates all variants, and creating the accounts counts as purchases
+/// from one address.
 const NODE_ARGUMENTS: [&str; 6] = [
     "--bench-routes",
     "--set=mail.transport=none",
@@ -51,7 +52,7 @@ const NODE_ARGUMENTS: [&str; 6] = [
 const DAY_MS: i64 = 86_400_000;
 /// The time for all nodes and waiting pages to learn when the sale opens.
 const NOTICE: Duration = Duration::from_secs(3);
-/// The first click comes this long after the opening, as a finger does.
+/// The delay from the opening to the first click, which models a person's reaction time.
 const REACTION_MS: i64 = 50;
 /// The leader is killed this long after the opening, while it still has units to sell.
 const KILL_DELAY: Duration = Duration::from_millis(100);
@@ -163,7 +164,7 @@ async fn wait(
     let nodes = target.cluster()?.process_ids();
     let empty_kib = memory_kib(&nodes);
     let mut arrival = crowd.add(connected).await?;
-    // The last pages are still asking for their streams.
+    // Wait for the last pages to finish opening their event streams.
     sleep(Duration::from_secs(1)).await;
     arrival.add(crowd.take(&Step::Count).await?);
 

@@ -15,13 +15,15 @@ use super::xml;
 use crate::backup::BucketError;
 use crate::outbound::{self, Connection, WebUrl};
 
-/// More than a page of a list, a file of the log archive, or one range of a backup.
+/// The size limit of an S3 response. It exceeds a page of a listing, a file of the log archive, and one
+/// downloaded range of a backup.
 const REPLY_BYTES_MAX: usize = 64 << 20;
 /// Each attempt gets extra time for sending its body, at about 1 Mbit/s.
 const SLOWEST_BYTES_PER_MS: u64 = 100;
 /// A connection that was idle for longer is not used again, because a firewall may have dropped it.
 const IDLE_TIME: Duration = Duration::from_secs(5);
-/// Each attempt is signed anew; this allows for a clock that is behind.
+/// How long a request's signature is valid. Each attempt is signed anew, so the margin is only for a
+/// local clock that is behind.
 const SIGNATURE_LIFE: Duration = Duration::from_mins(15);
 /// The same number of attempts as botocore makes.
 pub(super) const ATTEMPTS_MAX: u32 = 5;

@@ -1,4 +1,5 @@
-//! The bucket as a connection of the cluster: its settings, and their test.
+//! The backup bucket's settings as the cluster stores them for all nodes, and the test of those
+//! settings.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use crate::outbound::check::{Invalid, TestFailure};
 /// How long the whole test may take.
 const TEST_TIME: Duration = Duration::from_secs(30);
 
-/// The settings of a bucket. They are stored as sealed JSON, so the names are a stored format.
+/// The settings of a backup bucket. They are stored as encrypted JSON, so the field names are part of
+/// the stored format.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BucketLogin {
@@ -25,12 +27,13 @@ pub struct BucketLogin {
     pub key_id: String,
     /// The secret of the access key.
     pub secret: String,
-    /// Whether this URL was connected at feature level 6 or later. If so, no backup there that lacks
-    /// a cluster's id in its name is this shop's.
+    /// Whether this URL was connected at feature level 6 or later, when backup names began to include
+    /// the cluster's id. If so, backups in this bucket without such an id belong to another shop.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_only_new_names: bool,
-    /// If the URL was changed while the shop was closed after a restore: the incarnation of that time,
-    /// and the earlier settings. The old hosts use those, so the reopening must check and claim there.
+    /// The previous bucket's settings, if the URL was changed while the shop was closed after a restore,
+    /// with the cluster's incarnation at that time. The hosts from before the restore still use that
+    /// bucket, so reopening the shop must check it and write its claim file there too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<(u32, Box<Self>)>,
     /// For a copy that was restored for a rehearsal: the id under which it stores its objects, in place

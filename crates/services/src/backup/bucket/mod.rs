@@ -28,7 +28,7 @@ const PART_BYTES: usize = 16 << 20;
 const PARTS_MAX: u16 = 10_000;
 const URL_FORM: &str = "https://HOST/BUCKET or https://HOST/BUCKET/FOLDER";
 
-/// `backup.s3`
+/// The `backup.s3` settings.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BucketOptions {
     /// `https://HOST/BUCKET`, or with `/FOLDER` after it; empty: there is no bucket.
@@ -54,7 +54,8 @@ pub(super) enum Listing<'a> {
     All,
     /// Only the names that sort after this one.
     After(&'a str),
-    /// Those without a further slash, and the folders, each with its slash at the end.
+    /// Only the names without a further slash after the prefix, and the subfolders, each with a trailing
+    /// slash.
     Folders,
 }
 
@@ -132,7 +133,8 @@ impl Bucket {
         let body = action.clone().body().expect("the tags were read as visible ASCII");
         let read = |reply: &Response<Bytes>| xml::is_completed(text(reply)).then_some(());
         let Err(error) = self.client.send(action, body, read).await else { return Ok(()) };
-        // If the response to a success was lost, the retry finds no such upload.
+        // If completing the upload succeeded but the response was lost, the retry fails with an unknown
+        // upload. So check whether the object exists.
         let exists = self.list(name).await.is_ok_and(|names| names.iter().any(|it| it == name));
         if exists { Ok(()) } else { Err(error) }
     }

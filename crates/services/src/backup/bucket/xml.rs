@@ -31,7 +31,7 @@ pub(super) fn page(body: &str) -> Option<Page> {
     };
     let keys = texts("Contents/Key").chain(texts("CommonPrefixes/Prefix")).map(decoded).collect();
     let next = texts("NextContinuationToken").find(|it| !it.is_empty());
-    // A list that is cut short without a way to continue must not pass for the whole.
+    // A truncated listing without a continuation token must not be mistaken for a complete one.
     let is_cut = next.is_none() && texts("IsTruncated").any(|it| it == "true");
     if is_cut {
         return None;

@@ -242,8 +242,8 @@ fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-reinstated-subject")
 }
 
-/// Says that the money of the order that this one replaces now counts towards it, if there is any. A mail
-/// about that order has promised to pay it back.
+/// Appends a sentence that money transferred for the replaced order now counts towards this one, if
+/// there is any. An earlier mail about the replaced order had promised to refund it.
 fn say_carried_over(w: &mut Writer<'_>, order: &Order) {
     let mut transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
     if let Some(moved) = transfers.find(|it| it.status == TransferStatus::CarriedOver) {
@@ -545,8 +545,8 @@ fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 /// whatever the order's status is by now.
 fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     w.say_time("mail-order-return-requested", at);
-    // If the mail was queued below feature level 6, the return may have ended since, and its items
-    // be unknown.
+    // List the items only while the return is still open. For a mail that was queued below feature level
+    // 6, the return may have ended since, and its items are then unknown.
     if order.status == Status::ReturnRequested {
         w.items("mail-order-return-items", Line::returning_units);
         w.items("mail-order-not-returnable", final_units);

@@ -36,7 +36,7 @@ pub(super) enum Topic {
     Promoted,
     /// It entered this status.
     Entered(Status),
-    /// Anything else.
+    /// The order changed in some other way, which the notice names.
     Changed(OrderNotice),
 }
 
@@ -95,16 +95,17 @@ pub(super) struct OrderFacts {
     pub(super) address: Option<DeliveryAddress>,
     /// The decrypted name of the person who declared a withdrawal.
     pub(super) signature: Option<String>,
-    /// The name of the expired order that it reinstates.
+    /// The number, or else the id, of the expired order that this order replaces.
     replaces: Option<String>,
     return_window_ms: i64,
     /// The products of its lines, for their pictures.
     products: Vec<Arc<Product>>,
     /// The legal texts and the delivery time of the moment when the order became binding.
     agreed: Agreed,
-    /// The different pick-up instructions of its lines.
+    /// The distinct pick-up instructions of the order's lines.
     pickup_instructions: Vec<String>,
-    /// Staff have queued the mail again after it had failed, so later ones may have come before it.
+    /// Whether staff have queued this mail again after it failed, so that newer mails about the order
+    /// may have arrived before it.
     is_resent: bool,
 }
 

@@ -64,7 +64,7 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     let amounts = [
         ("mail-order-refund-succeeded", sum(&last, RefundStatus::Succeeded)),
         ("mail-order-refund-pending", pending),
-        // What is owed and has no refund under way.
+        // The amount that is still owed to the buyer, and for which no refund is in progress.
         ("mail-order-refund-failed", order.payment.owed() - pending - earlier_pending),
     ];
     if amounts.iter().all(|(_, amount)| *amount <= 0) {

@@ -1,4 +1,4 @@
-//! Builds the mail of an effect.
+//! Builds the mail for an entry of the outbox.
 
 use firstcome_domain::alarm::{AlarmMails, MailedAlarm};
 use firstcome_domain::api_key::{ApiKey, keys_of};

@@ -34,18 +34,20 @@ use crate::reminders::walk_reminders;
 const PERIOD: Duration = Duration::from_millis(250);
 /// How often idle connections are looked at.
 const IDLE_PERIOD: Duration = Duration::from_secs(1);
-/// Sending pauses while this many results are unrecorded, because the next leader would send those
-/// mails again.
+/// Sending pauses once this many send results are not yet recorded in the log, because the next leader
+/// would send those mails again.
 const UNSETTLED_MAX: usize = 128;
 /// How long a new leader holds mass mail back. Meanwhile a former leader that is still running finishes and
 /// reports the mails that it had started, so that they are not sent twice.
 const HANDOVER_TIME: Duration = Duration::from_secs(3);
-/// How long a mail waits after an attempt that does not count.
+/// How long a mail waits after an attempt that is not counted as its failure.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
 const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
-/// How long a held mail waits. The mailer's breaker decides when it is really tried.
+/// The retry delay of a mail that is held because the server or the account does not work. The mailer's
+/// circuit breaker decides when it is actually tried.
 const HELD_WAIT_MS: i64 = 1_000;
-/// How long a parked mail waits at most: longer than the breaker pauses, so that others get a turn.
+/// The longest time for which a mail is set aside while all mail is held. It exceeds the circuit
+/// breaker's pause, so that other mails get to be the trial mail.
 const PARKED_TIME: Duration = Duration::from_secs(25);
 /// The longest wait between two attempts at an urgent mail, and at recording a result.
 const SHORT_WAIT_MAX_MS: i64 = 30_000;
@@ -71,9 +73,11 @@ impl std::fmt::Debug for MailWorker {
 enum Next {
     /// Record the attempt in the replicated log.
     Report(Attempt),
-    /// The attempt does not count: the mail keeps its position, and is skipped for this long.
+    /// The attempt is not counted as a failure: the mail keeps its position in the queue, and is skipped
+    /// for this long.
     Requeue(Duration),
-    /// Like `Requeue`, but the mail is skipped until the hold ends, or for [`PARKED_TIME`].
+    /// The attempt is not counted as a failure, and the mail is skipped until the mail server works
+    /// again, or for at most [`PARKED_TIME`].
     Park,
 }
 
@@ -84,7 +88,8 @@ impl MailWorker {
         Self { node, keys: keyring.keys(), keyring, mailer, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before it sends a mail about an order or a sale.
+    /// Makes this worker wait at `gate` before it sends a mail about an order or a sale, until the
+    /// backup bucket has the log entry that caused the mail.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -155,14 +160,14 @@ impl MailWorker {
         may_send_bulk: bool,
     ) -> Vec<Arc<Effect>> {
         use Priority::{Alarm, Bulk, Normal, Urgent};
-        // The queues in order. Each is a priority, whether its mails are held, and the limit on
-        // mails in flight when it is served.
+        // List the queues in the order in which they are served. Each entry is a priority, whether it
+        // selects held mails, and the most mails that may be in flight while it is served.
         let capacity = self.mailer.capacity();
         let one = in_flight + 1;
         let queues = match capacity {
             Capacity::Held => return Vec::new(),
-            // Prefers a mail that was not refused yet: it shows best whether the server refuses
-            // all.
+            // For the trial mail, prefer one that has not been refused yet, because it shows best
+            // whether the server refuses all mail.
             Capacity::Probe => [
                 (Urgent, false, one),
                 (Normal, false, one),
@@ -254,8 +259,8 @@ impl MailWorker {
     }
 
     fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
-        // Requeue after a failure that is not this mail's fault.
-        // It is recorded only once all mail is on hold.
+        // Requeue the mail if the failure is not its own fault. Such a failure is recorded in the log
+        // only once the circuit breaker holds all mail.
         if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
             tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
             return Next::Requeue(

@@ -1,4 +1,5 @@
-//! A bridge: a program of the seller's that talks to their shop. Both directions are signed as webhooks are.
+//! The client of a bridge: a program that the seller runs to connect this shop to their existing one.
+//! Requests in both directions are signed like webhooks.
 
 use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
@@ -22,7 +23,7 @@ use crate::payment::incidents::{KEY, REFUSAL, STATUS, plain_code};
 use crate::payment::limiter::Permit;
 use crate::webhook::signing;
 
-/// The time to pay that the order of a checkout test gets.
+/// The payment period of the test order that a checkout test creates.
 const TEST_ORDER_MS: i64 = 15 * 60_000;
 
 pub(in crate::payment) struct Bridge {
@@ -94,7 +95,8 @@ impl Bridge {
         }
         let reply = self.send(request.permit, &body).await?;
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
-            // A link that was never made cannot be found, and that is no fault.
+            // Record a refusal as an incident only if the link is being created or is known to exist. It
+            // is normal that the bridge cannot find a link that was never created.
             let exists = link.seen.as_ref().is_some_and(|it| it.number.is_some());
             if *call == LinkCall::Open || exists {
                 self.http.notes.refused(REFUSAL, &self.code_of(&reply), request.permit);

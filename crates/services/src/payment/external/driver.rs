@@ -1,4 +1,4 @@
-//! The request and response types that the drivers for the other shop share.
+//! The request and response types that both external shop drivers, WooCommerce and the bridge, share.
 
 use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
@@ -47,7 +47,8 @@ pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
     if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
 }
 
-/// Returns a buyer's attempt, unless the cluster's feature level cannot store it.
+/// Returns `attempt`, the buyer's progress with paying in the external shop, or `None` if the cluster's
+/// feature level cannot store it.
 pub(in crate::payment) fn attempt_at(
     node: &Node,
     attempt: Option<LinkAttempt>,
@@ -169,7 +170,8 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) is_first_request: bool,
     /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
     pub(in crate::payment) stays_open_for_transfer: bool,
-    /// The attempts of its buyer for which closing leaves the link open.
+    /// If the buyer's payment attempt is in one of these states, a request to close the link leaves it
+    /// open.
     pub(in crate::payment) stays_open_for: Vec<LinkAttempt>,
     /// The buyer's details. They are empty unless the call creates the link.
     pub(in crate::payment) buyer: Buyer,

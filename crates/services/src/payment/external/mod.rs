@@ -34,15 +34,16 @@ use crate::outbound::WebUrl;
 use crate::webhook::WebhookSender;
 
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
-/// A small shop that asks for a pause needs it from all requests, not only from the one that it refused.
+/// The longest `Retry-After` for which all requests to the external shop pause. A small shop that asks
+/// for a pause needs it from all requests, not only from the one that it refused.
 pub(super) const REST_MAX: Duration = Duration::from_mins(1);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
 /// A client of the seller's other shop.
 pub(super) struct OtherShop {
     driver: Driver,
-    /// When this client was made. A restore restarts the node, so no request about a later order can have
-    /// been lost with the log.
+    /// When this client was created. For an order placed after that, the log has a record of every
+    /// request to the external shop: only a restore could lose one, and that restarts the node.
     pub(super) connected_at: Millis,
 }
 

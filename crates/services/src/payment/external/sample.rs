@@ -64,7 +64,7 @@ impl SampleSale {
         let settings = rows.get::<SettingsExtra>(());
         let settings = settings.unwrap_or_default();
         Some(Self {
-            // A free order gets no link.
+            // Skip the test order if the total is zero, because a free order gets no payment link.
             makes_order: makes_order && cart.total() > 0,
             cart,
             units,

@@ -16,7 +16,8 @@ use tokio::time::Instant;
 
 use super::options::ProviderLimits;
 
-/// The share of a limit that is used: requests do not arrive as evenly as they leave.
+/// The share of a provider's rate limit that is used. The rest is a margin, because requests do not
+/// arrive as evenly as they are sent.
 const HEADROOM: f64 = 0.97;
 /// What a 429 multiplies the rate by, once a second at most.
 const SLOW_DOWN: f64 = 0.7;
@@ -24,10 +25,11 @@ const SLOW_DOWN: f64 = 0.7;
 const RECOVERY: f64 = 1.05;
 /// Above this rate, requests are not paced, because the gap between them is below the timer's resolution.
 const RATE_MAX: f64 = 2_000.0;
-/// How long an endpoint rests after a 429, at least and by default at most. A longer `Retry-After`
-/// holds for the call that got it.
+/// The minimum and the default maximum pause of all requests to an endpoint after a 429. A longer
+/// `Retry-After` applies only to the call that received it.
 const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
-/// How much lost time is made up for: in a rush, the threads wake up late again and again.
+/// How far requests may fall behind their schedule and still catch up in a burst. Under heavy load,
+/// threads keep waking up late.
 const CATCH_UP: Duration = Duration::from_millis(200);
 /// How often a background request checks whether buyers are still waiting.
 const GIVE_WAY: Duration = Duration::from_millis(20);
@@ -158,7 +160,8 @@ impl Permit<'_> {
         self.limiter.response_timeout
     }
 
-    /// Lowers the request rate of an endpoint that has answered 429 or 503, and lets it rest.
+    /// Lowers the request rate of an endpoint that has answered 429 or 503, and pauses its requests for
+    /// a while.
     pub(super) fn slow_down(&self, endpoint: &'static str, retry_after: Option<Duration>) {
         let rest = retry_after.unwrap_or_default().clamp(REST.0, self.limiter.rest_max);
         self.limiter.gate(endpoint).pace.lock().slow_down(Instant::now(), rest);
@@ -190,7 +193,8 @@ impl Drop for Permit<'_> {
 /// Lets requests through one at a time, at a pace.
 struct Pacer {
     pace: Mutex<Pace>,
-    /// Both queues are FIFO. Only the first background request competes with those of buyers.
+    /// Requests wait in two FIFO queues: this one, and a second one for background requests. Only the
+    /// first background request competes with those of buyers.
     line: tokio::sync::Mutex<()>,
     background_line: tokio::sync::Mutex<()>,
 }
@@ -232,11 +236,12 @@ struct Pace {
     /// The rate after the last 429, and when that came.
     slowed: Option<(f64, Instant)>,
     next: Instant,
-    /// When the latest requests left, as many as a second may have.
+    /// The send times of the most recent requests, up to as many as are allowed in one second.
     latest: VecDeque<Instant>,
     /// The capacity of `latest`; 0 if the limit is too high to be worth tracking.
     per_second: usize,
-    /// When the current second began, its requests, and those of the second before.
+    /// The start of the current second, the number of requests in it, and the number in the previous
+    /// second.
     counted: (Instant, u32, u32),
 }
 
@@ -279,7 +284,8 @@ impl Pace {
     }
 
     fn slow_down(&mut self, now: Instant, rest: Duration) {
-        // Requests that were already in flight say nothing about the new rate.
+        // Lower the rate at most once a second, because refusals of requests that were already in flight
+        // say nothing about the new rate.
         if self.slowed.is_some_and(|(_, at)| now - at < SECOND) {
             return;
         }

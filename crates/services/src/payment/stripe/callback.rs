@@ -1,4 +1,5 @@
-//! Stripe's callbacks: their signature, and what each kind of event claims.
+//! Stripe's webhooks: verifies their signatures, and maps each event type to the payment change that it
+//! reports.
 
 use std::sync::atomic::Ordering::Relaxed;
 

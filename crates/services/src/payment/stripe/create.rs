@@ -61,7 +61,8 @@ impl Stripe {
         let ApiError { code, param, request_log_url, .. } = error;
         let explanation = permit.explanation();
         tracing::error!(%payment, code, param, explanation, request_log_url, "Stripe refused to create a payment");
-        // An error that names a parameter may concern this order alone.
+        // An error that names a parameter may affect only this order, so it is not recorded as a general
+        // failure to create payments.
         let subject = if param.is_some() { STATUS } else { "create" };
         let code = code.or(param);
         self.http.notes.refused(subject, code.as_deref().unwrap_or("create_refused"), permit);
@@ -92,7 +93,8 @@ impl Stripe {
     }
 }
 
-/// Returns why Stripe will never take a total, if that is what this refusal means.
+/// Returns why the order's total can never be paid with Stripe, if `error` says that the amount is too
+/// small or too large, or that the currency is not supported.
 pub(super) fn unpayable(error: &ApiError) -> Option<Unpayable> {
     match (error.code.as_deref(), error.param.as_deref()) {
         (Some("amount_too_small"), _) => Some(Unpayable::AmountTooSmall),

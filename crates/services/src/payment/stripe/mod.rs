@@ -41,13 +41,17 @@ use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, ProviderUrl, StripeMethods, StripeOptions};
 use crate::outbound::check::TestFailure;
 
-/// Without it, the account's default version applies, and any request may break when that moves.
+/// The pinned Stripe API version. Without it, the account's default version would apply, and any request
+/// could break when that default changes.
 const API_VERSION: &str = "2026-12-16.endive";
-/// How long Stripe may take. A timeout is followed by a lookup, so it need not be generous.
+/// The timeout for a response from Stripe. It need not be generous, because a timeout is followed by a
+/// lookup of the payment.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Twelve digits, the limit for cards. Stripe itself enforces the lower limits of other methods.
+/// The largest amount in minor units: twelve digits, which is Stripe's limit for cards. Stripe itself
+/// enforces the lower limits of other payment methods.
 const AMOUNT_MAX: i64 = 999_999_999_999;
-/// A refund may fail for 30 days.
+/// How far back to look for refunds that have failed since. A Stripe refund can fail up to 30 days after
+/// it was made.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
 /// Reasons of declines that a buyer can do something about; others are `card_declined`. Stripe asks shops
 /// not to reveal that a card is lost or stolen (<https://docs.stripe.com/declines/codes>).
@@ -63,7 +67,7 @@ const DECLINED: &[&str] = &[
     "processing_error",
     "withdrawal_count_limit_exceeded",
 ];
-/// Refusals of a capture that concern one payment.
+/// Stripe's error codes for a refused capture that affect only that one payment.
 const NOT_CAPTURABLE: [&str; 4] = [
     "payment_intent_unexpected_state",
     "charge_expired_for_capture",
@@ -78,21 +82,22 @@ const INTENTS: &str = "/v1/payment_intents";
 const REFUNDS: &str = "/v1/refunds";
 const DISPUTES: &str = "/v1/disputes";
 
-/// Stripe, as one shop uses it.
+/// The Stripe client for the shop's account.
 pub(super) struct Stripe {
     http: HttpClient,
     client_key: String,
     methods: StripeMethods,
     /// The secrets that sign callbacks. There are two during a rotation.
     webhook_secrets: Vec<WebhookSecret>,
-    /// Wrong signatures in a row, of snapshot events and of thin ones.
+    /// The number of consecutive webhooks with a wrong signature, counted separately for Stripe's
+    /// snapshot events and thin events.
     mismatches: [AtomicU32; 2],
 }
 
 /// A webhook secret, as `(expiry, secret)`.
 type WebhookSecret = (Millis, Zeroizing<String>);
 
-/// What Stripe said to a request that it understood.
+/// Stripe's response to a request that it understood: the object, or the status and the API error.
 type ApiResult<T> = Result<T, (StatusCode, ApiError)>;
 
 impl Gateway for Stripe {
@@ -262,7 +267,8 @@ impl Gateway for Stripe {
         Box::pin(async move {
             let permit = request.permit;
             let charge = match self.intent(permit, name).await? {
-                // An earlier try may have made a refund that has failed since.
+                // On a retry, also fetch failed refunds: an earlier attempt may have made a refund that
+                // has failed since.
                 Some(intent) => self.charge(permit, &intent, request.was_tried()).await?,
                 None => None,
             };
@@ -377,7 +383,8 @@ impl Gateway for Stripe {
                 dispute.id
             });
             match disputes.await {
-                // A restricted key may lack this permission alone, and the rest is still worth having.
+                // A restricted key may lack only the permission to list disputes. The rest of the
+                // listing is still useful, so carry on.
                 Err(error) if matches!(error.kind, Failure::Misconfigured | Failure::Refused) => {
                     tracing::error!(
                         "Stripe's disputes cannot be listed; let the key read them: {error}"

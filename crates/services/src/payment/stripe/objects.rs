@@ -35,7 +35,8 @@ pub(super) struct Intent {
     pub(super) last_payment_error: Option<ApiError>,
 }
 
-/// An object if the request expanded it; its id otherwise.
+/// A Stripe field that holds a whole object if the request expanded it, and otherwise only the object's
+/// id.
 #[derive(Deserialize)]
 #[serde(untagged)]
 pub(super) enum Expandable<T> {
@@ -105,7 +106,8 @@ impl Intent {
         payment_in(&self.metadata)
     }
 
-    /// Describes it for a list of charges, as that of `payment` with the amount `kept`.
+    /// Converts this intent to an entry in the provider's list of charges, for the shop's `payment`.
+    /// `kept` is the amount that the provider has kept.
     pub(super) fn listed(&self, payment: PaymentId, kept: Option<Money>) -> ListedCharge {
         let note = |name: &str| self.metadata.as_ref()?.get(name).cloned();
         ListedCharge {
@@ -161,7 +163,7 @@ impl Refund {
         let status = match self.status.as_deref() {
             Some("succeeded") => RefundStatus::Succeeded,
             Some("failed" | "canceled") => RefundStatus::Failed,
-            // Also `requires_action`: the buyer has to give their bank details first.
+            // This includes `requires_action`, where the buyer must first give their bank details.
             _ => RefundStatus::Pending,
         };
         let code = match status {
@@ -189,7 +191,8 @@ impl Dispute {
     pub(super) fn fact(&self) -> DisputeCase {
         let case = self.payment_method_details["card"]["case_type"].as_str();
         let status = match (self.status.as_str(), case) {
-            // A resolution prevents the chargeback by giving the cardholder the money.
+            // A dispute that was prevented by a `resolution` counts as lost, because the cardholder got
+            // the money back.
             ("lost", _) | ("prevented", Some("resolution")) => DisputeStatus::Lost,
             ("won" | "warning_closed", _) | ("prevented", Some("block")) => DisputeStatus::Won,
             _ => DisputeStatus::Open,
@@ -213,7 +216,7 @@ impl Dispute {
     }
 }
 
-/// The statuses in any object or list.
+/// The `status` fields of any Stripe object or list of objects, parsed to detect unknown statuses.
 #[derive(Deserialize)]
 pub(super) struct Statuses {
     object: Option<String>,

@@ -67,7 +67,8 @@ pub(super) const KEY_REFUSED: &[&str] =
     &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
 /// The first request with the same key is not done yet.
 pub(super) const KEY_IN_USE: &str = "IDEMPOTENT_REQUEST_PROCESSING";
-/// There were too many requests in a row. Toss may replay that for the same key.
+/// Toss's error codes for too many consecutive requests. Toss may replay such an error for the same
+/// idempotency key.
 pub(super) const LATER: &[&str] = &["FORBIDDEN_CONSECUTIVE_REQUEST"];
 /// "Temporary" errors that come as a 400, after which the outcome is unknown.
 pub(super) const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];

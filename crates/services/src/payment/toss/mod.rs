@@ -39,23 +39,24 @@ use super::incidents::{KEY, Notes, STATUS};
 use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, ProviderUrl, TossOptions};
 
-/// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
+/// The timeout for a response. Toss asks clients to allow 60 seconds for a confirmation and for a list
+/// of transactions.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(65);
 const SECRET_SETTING: &str = "payments.toss.secret_file";
-/// The least that a card can pay, in won.
+/// The smallest amount that can be paid by card, in won.
 const AMOUNT_MIN: i64 = 100;
-/// Transactions of one page.
+/// The number of transactions per page of Toss's transaction list.
 const TRANSACTIONS_MAX: usize = 1000;
 /// Korea is nine hours ahead of UTC, all year.
 const KOREA_MS: i64 = 9 * 60 * 60 * 1000;
 
-/// Toss Payments, as one shop uses it.
+/// The Toss Payments client for the shop's account.
 pub(super) struct Toss {
     http: HttpClient,
     client_key: String,
 }
 
-/// What Toss said to a request that it understood: the object, or its error code.
+/// Toss's response to a request that it understood: the object, or the error code.
 type ApiResult<T = Payment> = Result<T, String>;
 
 impl Gateway for Toss {
@@ -139,8 +140,8 @@ impl Gateway for Toss {
             for attempt in (1..=order.payment.attempt).rev() {
                 let ours = order_id(order.payment_id(), attempt);
                 let is_last = attempt == order.payment.attempt;
-                // The last attempt is looked up by the key from the browser, which may have
-                // authenticated it twice.
+                // Look up the last attempt by the payment key that the browser sent, not by its order
+                // id, because the buyer may have authenticated that attempt twice.
                 let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
                 let name = key.map_or_else(|| format!("orders/{ours}"), str::to_owned);
                 let found = self.payment(request.permit, &name).await?;
@@ -184,7 +185,8 @@ impl Gateway for Toss {
             // Without an amount Toss cancels the balance, which may have changed since it was read.
             if amount < charge.amount {
                 body["cancelAmount"] = amount.into();
-                // Toss counts the rest as taxed. A payment made without a tax-free part has none to give back.
+                // Work out the refund's tax-free part. Toss treats the rest as taxed, and a payment that
+                // was made without a tax-free part has none to refund.
                 let ours = request.order.refund_tax_free(refund.id).unwrap_or_default();
                 let tax_free = match found.tax_free_amount {
                     // Neither the taxed nor the tax-free part of the refund may exceed what the
@@ -204,7 +206,8 @@ impl Gateway for Toss {
             match self.send::<Payment>(request.permit, cancel).await? {
                 Ok(found) => {
                     let Some(mut charge) = found.charge() else { return refused("not_found") };
-                    // The response is about this refund even if it does not repeat the reason.
+                    // Toss may not echo the cancellation reason, which carries our refund id. The
+                    // response is still about this refund, so give that id to the last refund in it.
                     if charge.refunds.iter().all(|it| it.id != Some(refund.id))
                         && let Some(made) = charge.refunds.last_mut()
                     {

@@ -61,7 +61,7 @@ pub(super) struct Transaction {
     pub(super) order_id: String,
     status: String,
     currency: String,
-    /// Some currencies have decimals here, but the currency of our payments has none.
+    /// The amount. It can have decimals in some currencies, but not in the currency of our payments.
     amount: serde_json::Number,
 }
 

@@ -36,7 +36,7 @@ use crate::payment::gateway::{
 use crate::payment::limiter::Permit;
 use crate::payment::{sandbox, seeded};
 
-/// The longest wait, whatever a provider asks for.
+/// The longest wait before a retry, even if the provider asks for a longer one.
 const WAIT_MAX_MS: i64 = 60 * 60 * 1_000;
 /// The longest wait between two tries of a call that a buyer waits for.
 const BUYER_WAIT_MAX_MS: i64 = 5_000;
@@ -48,13 +48,13 @@ const BUSY_WAIT_MS: i64 = 500;
 const KEEP_KEY_WAIT_MAX: Duration = Duration::from_mins(1);
 /// The code of a call that has to be made again because something is still open at the provider.
 const OPEN: &str = "open_at_provider";
-/// What level 1 calls the decline of an attempt that never reached the provider.
+/// The decline code, at feature level 1, of a payment attempt that never reached the provider.
 pub const NOT_ATTEMPTED: &str = "not_attempted";
 
 /// The error of a call whose order or buyer cannot be read yet.
 pub(super) const NOT_READY: CallError = CallError::refused("not_ready");
 
-/// A call that was admitted.
+/// A call to a payment provider that the worker's limits have allowed to start.
 pub(super) struct ProviderCall<'r> {
     pub(super) node: &'r Node,
     pub(super) keyring: &'r KeyLoader,
@@ -70,16 +70,17 @@ pub(super) struct ProviderCall<'r> {
     pub(super) order: Arc<Order>,
 }
 
-/// What is proposed after a call.
+/// The next step after a provider call: what to propose to the cluster, or when to retry.
 pub(super) enum Next {
     Propose(Box<Action>),
     Settle(Settlement),
     Report(ProviderReport),
     /// The same call is made again later.
     Retry(&'static str),
-    /// The same call is made again in a day. Only level 1 needs that, for lack of a report.
+    /// The same call is retried in a day. Only feature level 1 needs this, because it cannot record the
+    /// provider's result in a report.
     RetryTomorrow(&'static str),
-    /// Nothing: the call is not wanted any more, or this node has lost its quorum.
+    /// Nothing is proposed, because the call is no longer needed or this node has lost its quorum.
     Nothing,
 }
 
@@ -190,8 +191,8 @@ impl ProviderCall<'_> {
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
         let inspected = self.gateway()?.inspect(&request);
-        // Logs the start of the call, so that callbacks that came earlier need no call of their
-        // own.
+        // Commit the start of the check to the log first, so that this one check covers all webhooks
+        // that arrived before it.
         let statement = if news.is_some() {
             self.begun(inspected).await
         } else {
@@ -263,7 +264,7 @@ impl ProviderCall<'_> {
             (RefundResult::Refused(code), false) => {
                 Next::Report(ProviderReport::RefundRefused { refund: refund.id, code })
             }
-            // Level 1 records only complete refunds, so it waits until none is pending.
+            // Feature level 1 can record only completed refunds, so retry until no refund is pending.
             (RefundResult::Charge(charge), true) if charge.kept() <= 0 => {
                 if charge.refunds.iter().any(|it| it.status == RefundStatus::Pending) {
                     Next::Retry(OPEN)

@@ -1,7 +1,8 @@
-//! The payment links that wait for our first attempt to close them.
+//! Watches the payment links (orders in the seller's other shop) that we have not yet tried to close.
 //!
-//! Their orders keep their units until some time after that attempt. So a backlog raises an alarm, and a
-//! call that the circuit breaker blocks counts as an attempt: the other shop is down, and not we.
+//! An order keeps its units until some time after the first attempt to close its link, so a backlog
+//! raises an alarm. A call that the circuit breaker blocks counts as an attempt, because the outage is
+//! the other shop's and not ours.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,11 +21,11 @@ use crate::outbound::breaker::BreakerState;
 use crate::payment::Providers;
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// The most attempts that are recorded in one period.
+/// The most blocked attempts to close a payment link that are recorded per `PERIOD`.
 const RECORDED_MAX: usize = 256;
-/// A link that has waited this long for its first attempt raises the alarm.
+/// The alarm is raised when a payment link has waited this long for our first attempt to close it.
 const BACKLOG_MS: i64 = 5 * 60_000;
-/// The most calls that the alarm looks at.
+/// The most queued calls that the backlog alarm examines.
 const COUNTED_MAX: usize = 1_000;
 
 /// Returns an alarm text if links have waited long for our first attempt to close them.
@@ -55,13 +56,13 @@ pub(super) async fn record_blocked_attempts(node: &Node, providers: &Providers) 
             let report = EffectReport { id: effect.id, attempts: 0, attempt: Attempt::Begun };
             node.propose(Command::by_node(Action::EffectReport(report)))
         });
-        // The next pass repeats those that fail.
+        // Failed proposals are ignored, because the next pass repeats them.
         join_all(reports).await;
     }
 }
 
-/// Returns those among the first `limit` calls to close a link that were due at `due_by`, and have not
-/// been attempted.
+/// Returns the calls to close a payment link that have never been attempted, among the first `limit`
+/// that were due by `due_by`.
 fn unattempted(rows: &ReadView, due_by: Millis, limit: usize) -> Vec<Arc<Effect>> {
     let queue = PaymentCall::queue(Some(Provider::External), CallKind::Void);
     let first = (queue, Millis::new(i64::MIN), EffectId::new(0));

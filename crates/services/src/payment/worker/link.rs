@@ -93,7 +93,7 @@ impl ProviderCall<'_> {
             .filter(|it| it.len() <= URL_BYTES_MAX)
             .and_then(WebUrl::parse)
             .map(|it| it.host().chars().take(NUMBER_CHARS_MAX).collect());
-        // A URL whose host could not be read is not kept.
+        // Store the link's URL only if its host name could be parsed.
         let url = match (key, url) {
             (Some(key), Some(url)) if seen.shop.is_some() => {
                 let sealed = key.seal_client_secret(self.order.payment_id(), &url);
@@ -158,7 +158,8 @@ impl ProviderCall<'_> {
         attempt: Option<LinkAttempt>,
     ) -> bool {
         let has_same_total = link.seen.as_ref().is_some_and(|it| it.total == seen.total);
-        // The review of an order from level 4 may be missing or out of date.
+        // An order that was last written at feature level 4 may have a missing or outdated flag for
+        // staff review.
         let has_right_review = mismatch::review_of(&self.order) == self.order.payment.extra.review;
         link.state() == Some(seen.state)
             && self.order.payment.attempt_at(number) == attempt

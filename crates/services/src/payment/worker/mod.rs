@@ -1,8 +1,9 @@
-//! The leader makes the calls that the rows ask for, as fast as each provider allows.
+//! The payment worker: the leader makes the provider calls that are queued in the replicated state, as
+//! fast as each provider allows.
 //!
-//! Each provider has a queue for each kind of call. The queues are an index over the rows, so nothing
-//! but the calls in flight is held here, and a provider that is down or slow holds up no other. A call
-//! that waits for the bucket stays in its queue, and takes no permit.
+//! Each provider has a queue for each kind of call. The queues are an index over the stored rows, so
+//! only in-flight calls are held here, and a provider that is down or slow delays no other. A call that
+//! waits for the backup bucket stays in its queue, and takes no permit.
 
 mod call;
 mod closing;
@@ -37,12 +38,13 @@ use crate::outbound::breaker::Attempt;
 
 /// How often the leader looks for calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);
-/// Calls of level 1 name no provider, so all of a kind share a queue. This many are scanned beyond
-/// those in flight, to find some for a provider that has room. Refunds that are held are passed in
-/// the same way.
+/// How many queued calls are scanned beyond those in flight. Calls from feature level 1 name no provider
+/// and share one queue per kind, so the scan must look ahead to find calls for a provider with spare
+/// capacity. It skips refunds that are held back in the same way.
 const SHARED_QUEUE_LOOK: usize = 512;
 
-/// The condition of a leader that holds refunds until its bucket answers.
+/// The name of the alarm condition that is set while the leader holds back automatic refunds until the
+/// backup bucket responds.
 pub(crate) const REFUNDS_WAITING: &str = "refunds_waiting";
 
 /// The calls in flight, by kind and provider.
@@ -69,7 +71,8 @@ impl PaymentWorker {
         Self { node, keyring, providers, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before it changes anything at a provider.
+    /// Makes this worker wait at `gate`, for the log to reach the backup bucket, before it changes
+    /// anything at a provider.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -111,7 +114,8 @@ impl PaymentWorker {
         }
     }
 
-    /// Sets or clears the condition that refunds wait for the bucket.
+    /// Sets or clears the alarm condition `REFUNDS_WAITING`, which says that automatic refunds are
+    /// waiting for the backup bucket to respond.
     fn report_held_refunds(&self) {
         let has_held = |rows: &ReadView| {
             let ids = Provider::ALL.into_iter().flat_map(|provider| {
@@ -158,7 +162,8 @@ impl PaymentWorker {
             }
         });
         if let Err(failure) = read {
-            // A failed read stops the node, and what was read may be wrong.
+            // A failed read stops the node, and the data that it returned may be wrong, so start no
+            // calls.
             tracing::debug!(%failure, "calls to payment providers cannot be read");
             admitted.clear();
         }
@@ -244,13 +249,14 @@ const fn may_change_provider(call: Call) -> bool {
         Call::Link { call, .. } => {
             !matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll)
         }
-        // A lookup may send the confirmation again.
+        // A lookup counts as a change, because it may resend the confirmation that takes the money.
         Call::Confirm { .. } | Call::Lookup | Call::Void | Call::Refund { .. } => true,
     }
 }
 
-/// Returns the effect with its call marked as begun, if it was pending at the latest restore. The entry
-/// that records its start may have been lost with the old hosts.
+/// Returns `effect` with its provider call marked as begun, if the call was pending at the latest
+/// restore. The call may have been made, because the restore may have lost the log entry that recorded
+/// its start.
 fn assume_begun_if_restored(rows: &ReadView, effect: Arc<Effect>) -> Arc<Effect> {
     let Work::Payment(call @ PaymentCall { begun_at: None, .. }) = effect.work else {
         return effect;
@@ -263,8 +269,8 @@ fn assume_begun_if_restored(rows: &ReadView, effect: Arc<Effect>) -> Arc<Effect>
     Arc::new(Effect { work, ..Arc::unwrap_or_clone(effect) })
 }
 
-/// Returns whether the order's next refund may be one that no person asked for: that of money which
-/// came too late, or that of a return which a timer has accepted.
+/// Returns whether the order's next refund may be automatic rather than requested by a person: it is for
+/// a payment that arrived too late, or for a return that a timer may have accepted.
 fn is_next_refund_automatic(rows: &ReadView, order: &Order) -> bool {
     let Some(Call::Refund { capture }) = order.payment.next_call() else { return false };
     refunds::unsent(order, capture).is_some_and(|refund| match refund.reason {

@@ -44,14 +44,14 @@ use crate::duration::format_duration;
 use crate::exit::{Exit, ExitError};
 use crate::session::StoredSession;
 
-/// No API response is larger.
+/// The largest response body that the client reads. The API never sends a larger one.
 const BODY_BYTES_MAX: usize = 16 << 20;
 /// Longest wait for a connection.
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 /// Pause between two attempts of [`Client::retry`].
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// A client of one node, or of several that stand in for each other.
+/// An HTTP client for one node, or for several nodes with failover between them.
 pub struct Client {
     pool: Pool<HttpsConnector<HttpConnector>, Full<Bytes>>,
     /// URLs without a slash at the end.
@@ -81,7 +81,7 @@ pub struct Response {
     is_write: bool,
     /// Whether the request was sent with a session.
     by_session: bool,
-    /// Whether a 404 means that the node runs an earlier release.
+    /// Whether the requested route is so new that a 404 means that the node runs an earlier release.
     is_new_route: bool,
 }
 
@@ -277,7 +277,8 @@ impl Client {
         let mut response = self.send_in(request, &stored).await?;
         // Try twice, because a token that another process has saved may have expired as well.
         for _ in 0..2 {
-            // A wrong password in the body says nothing about the token, and each try is counted.
+            // Do not renew and resend after a wrong password: the token is not at fault, and each failed
+            // attempt is counted.
             if response.status != StatusCode::UNAUTHORIZED || response.has_code(Code::LoginRefused)
             {
                 break;
@@ -289,7 +290,8 @@ impl Client {
             }
             response = self.send_in(request, &stored).await?;
         }
-        // A login is also refused if it is newer than restored data, or if its user has lost their role.
+        // Besides an invalid token, the node also refuses a session that is newer than its restored
+        // data, or whose user has lost their role.
         let is_login_refused = response.has_code(Code::RevisionNotReached)
             || [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&response.status);
         if is_login_refused
@@ -427,7 +429,8 @@ impl Client {
         let (token, of) = match &self.session {
             None => (self.token.as_deref(), None),
             Some(session) => {
-                // Renews the session if its token has expired. A local read needs no leader.
+                // Send a small request first, which renews the session if its token has expired. It is a
+                // local read, so it needs no leader.
                 let checked = self.send(op::get_time().local()).await?;
                 stored = session.lock().await;
                 if checked.status.is_success() {

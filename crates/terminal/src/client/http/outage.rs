@@ -1,4 +1,5 @@
-//! A node without a leader refuses sessions. The tools for an outage then use the master key.
+//! The fallback to the master key during an outage. A node without a leader cannot check login sessions,
+//! so the commands for diagnosing an outage authenticate with the master key instead.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;

@@ -1,8 +1,8 @@
-//! Which nodes a session holds for: those that its login named, and those that prove that they
-//! belong to the same cluster.
+//! Decides which nodes a session's tokens may be sent to: those named at login, and those that prove
+//! that they belong to the same cluster.
 //!
-//! A server is asked each time, so members that join or leave need no new login. It learns the id
-//! of the session, and no token.
+//! The proof is requested each time, so no new login is needed when members join or leave. The server
+//! that is asked learns the session's id, but no token.
 
 use std::sync::atomic::Ordering;
 
@@ -15,11 +15,13 @@ use http_body_util::{BodyExt as _, Limited};
 use super::{Client, encode, unreachable};
 use crate::session::StoredSession;
 
-/// A few proofs of 43 characters each.
+/// The size limit for a node's response with its proofs of cluster membership. It holds a few proofs of
+/// 43 characters each.
 const PROOFS_BYTES_MAX: usize = 16 << 10;
 
 impl Client {
-    /// The session that holds for the first node that has one, and the place of that node.
+    /// Finds the first node for which one of the stored sessions in `all` is valid, and returns that
+    /// node's index with the session.
     pub(in crate::client) async fn find_session(
         &self,
         mut all: Vec<StoredSession>,
@@ -98,7 +100,8 @@ impl Client {
     }
 }
 
-/// The place of the session whose login named this URL, before all others as its first.
+/// Returns the index in `all` of a session whose login named `url`, preferring one that had it as its
+/// first URL.
 pub(in crate::client) fn named_by_login(all: &[StoredSession], url: &str) -> Option<usize> {
     let first = all.iter().position(|stored| stored.url == url);
     first.or_else(|| all.iter().position(|stored| stored.trusts(url)))

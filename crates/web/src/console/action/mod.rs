@@ -1,6 +1,8 @@
-//! What the buttons of the console do. A form at `/console/PATH` is one operation, whose path it
-//! mirrors; `/removal` at its end stands for `DELETE`. A second form for the same operation ends
-//! in one more word, such as `/correction`. A field `variant` replaces the id in the path.
+//! The actions behind the console's buttons.
+//!
+//! A form at `/console/PATH` calls the API operation with the same path, and the suffix `/removal`
+//! stands for `DELETE`. A second form for the same operation has one more path segment, such as
+//! `/correction`. A `variant` field replaces the id in the path.
 
 mod list;
 
@@ -56,7 +58,8 @@ pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: 
     action(v.locale, path).expect("pages offer listed actions").button(v, path, next, given, values)
 }
 
-/// Does the same as [`render`], with another label and note.
+/// Renders the form of the console action at `path` like [`render`], but with the given label and note
+/// instead of the action's own.
 pub(super) fn render_as(
     v: &Visit,
     (label, note): (String, String),

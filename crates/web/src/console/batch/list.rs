@@ -1,4 +1,5 @@
-//! A batch as its forms carry it, and the orders that it has left out.
+//! The state of a batch action on orders, which its forms pass from step to step, and the orders that it
+//! has skipped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,11 +25,11 @@ use crate::words::{lookup, word};
 pub(super) const PATH: &str = "/console/batches";
 /// The field with the filters of the list in which the orders were selected.
 pub(super) const FILTER: &str = "filter";
-/// The checkbox that selects all orders that match those filters.
+/// The checkbox that selects all orders that match the order list's filters.
 pub(super) const ALL: &str = "all";
 /// The field with the time of the newest order that the list showed. Later ones are not selected.
 pub(super) const NEWEST: &str = "newest";
-/// The field with the fixed list.
+/// The form field with the batch's fixed list of order ids and versions.
 pub(super) const ORDERS: &str = "orders";
 /// The most orders in one batch.
 const BATCH_MAX: usize = 5_000;
@@ -43,12 +44,13 @@ pub(super) struct Batch {
     /// More orders may match the filter than the batch has.
     pub(super) is_cut_short: bool,
     pub(super) is_confirmed: bool,
-    /// The idempotency key of all its requests.
+    /// The idempotency key of all the batch's requests.
     pub(super) key: String,
 }
 
 impl Batch {
-    /// Reads the batch in the submitted form. A selection becomes its fixed list here.
+    /// Reads the batch from the submitted form. If the form holds a selection from the order list,
+    /// resolves it to a fixed list of orders.
     pub(super) async fn entered(v: &Visit) -> Result<Self, PageError> {
         let is_set = |name: &str| v.form_value(name) == "true";
         let filter = OrderFilter::parse(v.form_value(FILTER));
@@ -110,7 +112,7 @@ impl Batch {
         Ok(body)
     }
 
-    /// Returns what would become of each order.
+    /// Returns what the batch would do to each order, without changing any.
     pub(super) async fn check(&self, v: &Visit) -> Result<Vec<BatchResult>, PageError> {
         let mut results = Vec::new();
         for orders in self.orders.chunks(ORDERS_MAX) {
@@ -129,7 +131,8 @@ impl Batch {
         Self { orders: pairs.map(|(order, _)| order.clone()).collect(), ..self.clone() }
     }
 
-    /// Returns the same batch with the versions that its orders have in `results`.
+    /// Returns a copy of the batch in which each order's expected version is updated to the one in
+    /// `results`.
     pub(super) fn renewed(&self, results: &[BatchResult]) -> Self {
         let mut batch = self.clone();
         for (order, result) in batch.orders.iter_mut().zip(results) {
@@ -190,7 +193,8 @@ impl Batch {
     }
 }
 
-/// The orders that a batch has left out: by the reason, the id and the name of each.
+/// The orders that a batch has skipped, grouped by reason. Each is listed with its id and its display
+/// name.
 #[derive(Default)]
 pub(super) struct LeftOut(BTreeMap<String, Vec<(String, String)>>);
 
@@ -203,7 +207,7 @@ impl LeftOut {
         left_out
     }
 
-    /// Reads those of the earlier steps from the submitted form.
+    /// Reads from the submitted form the orders that the batch's earlier steps skipped.
     pub(super) fn entered(v: &Visit) -> Self {
         let mut left_out = Self::default();
         for entry in v.form_value(Self::FIELD).split(' ') {
@@ -234,7 +238,7 @@ impl LeftOut {
         self.0.values().map(Vec::len).sum()
     }
 
-    /// Renders the hidden field that carries them to the next step.
+    /// Renders the hidden field that passes the skipped orders on to the batch's next step.
     pub(super) fn field(&self) -> Markup {
         let entries = self.0.iter().flat_map(|(reason, orders)| {
             orders.iter().map(move |(id, name)| format!("{reason}:{id}:{name}"))

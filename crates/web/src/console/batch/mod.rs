@@ -58,7 +58,8 @@ pub(super) fn selection(
     html! {
         form.selection method="post" action=(PATH) {
             (hidden(FILTER, &filter.query())) (hidden(NEWEST, newest.unwrap_or_default()))
-            // Enter presses a form's first button, unless that is disabled.
+            // Pressing Enter activates a form's first button. This disabled one comes first, so that
+            // Enter starts no batch action.
             button hidden disabled {}
             div.toolbar {
                 label.check { input type="checkbox" name=(ALL) value="true"; (text!(v, "console-batch-all")) }
@@ -113,8 +114,8 @@ fn can_export(v: &Visit) -> bool {
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let batch = Batch::entered(v).await?;
     if batch.orders.is_empty() {
-        // Reloading a page of new packing slips gets here, because its orders are already marked as
-        // being packed.
+        // Reloading a page of newly printed packing slips gives an empty batch, because its orders are
+        // now marked as being packed. So offer to print those.
         let was_printing =
             batch.request.action == BatchAction::Print && batch.filter.has("packed=false");
         let body = html! {

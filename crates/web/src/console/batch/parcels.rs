@@ -56,8 +56,8 @@ pub(super) async fn slips(v: &Visit, batch: Batch, can_export: bool) -> Result<P
     Ok(Head { main, ..Head::new(&title) }.page(v, &body))
 }
 
-/// Marks the orders as exported, and downloads their file. If any is left out or was in an earlier file, a page
-/// names them first.
+/// Marks the batch's orders as exported, and downloads the courier's file for them. If any order would
+/// be skipped or was in an earlier file, first shows a page that lists those orders.
 pub(super) async fn courier_file(v: &Visit, batch: Batch) -> Result<Page, PageError> {
     let checked = batch.check(v).await?;
     let is_unconfirmed_repeat =
@@ -88,7 +88,8 @@ pub(super) async fn courier_file(v: &Visit, batch: Batch) -> Result<Page, PageEr
     Ok(Page::Download { name: "parcels.csv", body: Body::from(file) })
 }
 
-/// Names the orders that the file would lack or repeat, and offers it for the others.
+/// Renders the page that lists the orders that the courier's file would omit or repeat, and offers to
+/// download the file for the other orders.
 fn left_out_page(v: &Visit, batch: &Batch, results: &[BatchResult], include_packed: bool) -> Page {
     let mut batch = Batch { is_confirmed: true, ..batch.clone() };
     batch.request.include_packed = include_packed;
@@ -96,7 +97,8 @@ fn left_out_page(v: &Visit, batch: &Batch, results: &[BatchResult], include_pack
         batch.narrowed(results, |result| result.left_out.is_none() && result.warnings.is_empty());
     let with_repeats = batch.narrowed(results, |result| result.left_out.is_none());
     let is_changed = |result: &BatchResult| result.left_out.as_deref() == Some("changed");
-    // The file has not been checked for these orders, so staff are warned again of any repeats.
+    // The batches below add orders that have not been checked yet. Leave them unconfirmed, so that staff
+    // are warned again of any that were in an earlier file.
     batch.is_confirmed = false;
     let with_packed =
         batch.narrowed(results, |result| result.left_out.is_none() || is_packed(result));

@@ -20,7 +20,8 @@ use crate::words::{SLOT, fill, word};
 
 /// How long a step works before it shows its progress. The script then submits the next one.
 const STEP_TIME: Duration = Duration::from_secs(1);
-/// Without a script, staff press a button for each step, so it works for longer. Proxies wait for a minute.
+/// How long one step of a batch works without JavaScript. It is longer, because staff must press a
+/// button for each step, but stays below the one-minute timeout of proxies.
 const UNSCRIPTED_STEP_TIME: Duration = Duration::from_secs(30);
 /// The field that a browser sends only if it runs no scripts.
 const UNSCRIPTED: &str = "unscripted";
@@ -90,7 +91,8 @@ fn refunds(results: &[BatchResult]) -> impl Iterator<Item = MoneyBody> {
     sums.into_iter().map(|(currency, amount)| MoneyBody { amount, currency })
 }
 
-/// Works on the batch for a moment. Shows its progress if orders remain, and otherwise its result.
+/// Processes the batch's orders for a limited time. Shows the progress if orders remain, and otherwise
+/// the result.
 pub(super) async fn step(v: &Visit, mut batch: Batch) -> Result<Page, PageError> {
     let mut done: usize = v.form_value("done").parse().unwrap_or_default();
     let mut left_out = LeftOut::entered(v);

@@ -40,7 +40,7 @@ use crate::words::word;
 struct Edit {
     subject: Subject,
     operation: &'static Operation,
-    /// Below `/console`.
+    /// The path of the edited object, relative to `/console`.
     path: String,
     name: Option<String>,
     /// The current values, by field name.
@@ -144,12 +144,14 @@ impl Edit {
                 }
                 offered = if product.parent_id.is_some() { VARIANT } else { &PRODUCT }.to_vec();
                 if product.parent_id.is_some() && !product.has_own_images {
-                    // The field holds a variant's own pictures, not those that it inherits.
+                    // A variant's field shows only its own pictures, so drop those that it inherits from
+                    // its product.
                     product.images.clear();
                     offered
                         .retain(|it| it.0 != "images" || v.shop.level.has(Feature::VariantImages));
                 }
-                // With pictures, `image_url` follows from the first.
+                // Hide the `image_url` field if the product has pictures, because it is then derived
+                // from the first picture.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
                 let name = full_name(&product.name, &product.options);
                 let current = json!(product);

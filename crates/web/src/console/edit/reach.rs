@@ -91,7 +91,8 @@ async fn of_product(
     let is_draft = product.draft;
     let is_gone = product.status == Availability::Discontinued;
     let was_offered = !is_draft && !is_gone;
-    // `draft` and `status` each have two values, so any change flips them.
+    // Work out whether the product is on offer after the edit. `draft` and `status` each have only two
+    // values, so a change to either flips it.
     let is_offered = is_draft == has("draft") && is_gone == has("status");
     let mut notes = Vec::new();
     let mut line = 0;

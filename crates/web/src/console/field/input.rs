@@ -37,7 +37,8 @@ impl Field {
         let keyboard = match self.1 {
             Kind::Percent => Some("decimal"),
             Kind::Price | Kind::Amount if currency.is_some() => Some("decimal"),
-            // The keypad of a phone has no minus sign.
+            // A phone's numeric keypad has no minus sign, so do not request it for `delta`, which may be
+            // negative.
             Kind::Number | Kind::NumberOr(_) if name != "delta" && !self.is_duration() => {
                 Some("numeric")
             }

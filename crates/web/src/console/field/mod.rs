@@ -26,51 +26,54 @@ use crate::{form, format};
 use firstcome_api_types::shop::LinkBody;
 use firstcome_input::duration;
 
-/// A member of a body, by its name in the API. A dot names a nested member: `seller.email`.
+/// A form field for a member of an API body, identified by its name in the API. A dot separates nested
+/// members, as in `seller.email`.
 #[derive(Clone, Copy)]
 pub(super) struct Field(pub(super) &'static str, pub(super) Kind);
 
 #[derive(Clone, Copy)]
 pub(super) enum Kind {
     Text,
-    /// A text. Empty means this default.
+    /// A text. If it is empty, the default that this function returns applies.
     TextOr(fn(&Visit) -> &str),
     Paragraphs,
     Password,
     Number,
-    /// A number. Empty is shown as this word.
+    /// A number. An empty value is displayed as this word.
     NumberOr(&'static str),
-    /// In the currency of the form, unless it names one.
+    /// A price. It is in the form's currency, unless the entered text names another.
     Price,
     /// Typed like a price, and sent in minor units of the form's currency.
     Amount,
     /// Typed in percent, sent in basis points.
     Percent,
-    /// In the shop's zone.
+    /// A date and time in the shop's time zone.
     Time,
     Date,
     Flag,
-    /// A yes or no that moves stock or money. It has no default, and must be answered.
+    /// A yes/no question whose answer moves stock or money. It has no default, and must be answered.
     Question,
     OneOf(&'static [&'static str]),
-    /// One of these values, whose labels belong to this field: `word-access-open`.
+    /// One of these values. Their translated labels are specific to this field, with keys such as
+    /// `word-access-open`.
     Pick(&'static [&'static str]),
-    /// Nothing, or one of a list of values with their labels.
+    /// An optional choice from the values and labels that this function returns.
     Choice(fn(&Visit) -> Vec<(String, String)>),
-    /// Separated by blanks, commas or semicolons, and sent in lower case.
+    /// A list of words, separated by spaces, commas or semicolons, and sent in lower case.
     Words,
-    /// One on each line, or separated by commas. Blanks within one are for the API to judge.
+    /// A list of codes, one per line or separated by commas. Spaces within a code are left for the API
+    /// to validate.
     Codes,
     /// A label and a URL on each line.
     Links,
-    /// Of a variant: `Colour: Red, Size: 42`.
+    /// A variant's options, such as `Colour: Red, Size: 42`.
     VariantOptions,
     Pictures(pictures::Kind),
     /// What an API key may do.
     Scopes,
-    /// Always this yes or no, without an input.
+    /// A boolean that always has this value, and has no input.
     Fixed(bool),
-    /// The page makes the input itself.
+    /// A field whose input the page renders itself.
     Given,
 }
 

@@ -19,8 +19,8 @@ pub(in crate::console) fn of(fields: impl Iterator<Item = Field>, object: &Value
     fields.map(entry).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns whether the form of this request was rendered with this value in a field; `None` if it
-/// does not say.
+/// Returns whether `field` showed `value` when the submitted form was rendered, or `None` if the form
+/// has no fingerprint for that field.
 pub(in crate::console) fn was_shown(v: &Visit, field: Field, value: &Value) -> Option<bool> {
     let mut entries = v.form_value(SHOWN).split(' ').filter_map(|it| it.split_once('='));
     entries.find(|it| it.0 == field.0).map(|it| it.1 == fingerprint(field, value))

@@ -9,7 +9,8 @@ use crate::form;
 use crate::multipart::Part;
 use crate::visit::Visit;
 
-/// The values of the API's `sheet` and `column`.
+/// The sheet and the column assignments that staff chose for an import, as the API's `sheet` and
+/// `column` parameters.
 #[derive(PartialEq, Eq)]
 pub(super) struct Mapping {
     pub(super) sheet: Option<String>,
@@ -31,7 +32,7 @@ impl Mapping {
         let mut chosen = read("sheet", "column");
         let checked = read("checked_sheet", "checked_column");
         if chosen.sheet != checked.sheet {
-            // Another sheet has other columns.
+            // A different sheet has different columns, so discard the column assignments.
             chosen.columns.clear();
         }
         let is_checked = chosen == checked;

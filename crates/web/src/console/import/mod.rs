@@ -28,7 +28,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// What can be imported, by the end of its path.
+/// The kinds of import: the last segment of each one's path, and its API operation.
 const KINDS: [(&str, &Operation); 3] = [
     ("statements", op::import_statement::OPERATION),
     ("shipments", op::import_shipments::OPERATION),
@@ -75,7 +75,8 @@ fn upload_form(v: &Visit, what: &str, same_name: &str) -> Markup {
     html! {
         form method="post" action={ "/console/imports/" (what) } enctype="multipart/form-data" {
             p.hint { (note) }
-            // The check imports nothing, so the script starts it at once unless there are options to choose.
+            // The upload is only a dry run, so the script submits it as soon as a file is chosen, unless
+            // there are options to choose.
             label { (label) input type="file" name="file" accept=(accepted) required data-submits[what != "products"]; }
             @if what == "products" {
                 label { (text!(v, "console-import-same-name"))

@@ -27,7 +27,8 @@ pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
     html! { @if !problem.errors.is_empty() { (table(v, ["line", "column", "problem"], rows)) } }
 }
 
-/// Renders what an import did, or would do with the button that does it.
+/// Renders an import's report: what it did or, for a dry run, what it would do and the button that runs
+/// it.
 pub(super) fn render(v: &Visit, done: &ImportBody, page: usize) -> Markup {
     let imported = if done.dry_run { "to_import" } else { "imported" };
     let refused = done.refused.iter().map(|it| {

@@ -1,4 +1,5 @@
-//! The report of a bank statement: the lines that are left for staff first, each with its choices.
+//! The report on an imported bank statement. The lines that staff must decide come first, each with its
+//! choices.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +28,8 @@ use crate::words::{lookup, word};
 
 /// Lines on one page of the report.
 const PAGE_LINES: usize = 100;
-/// What a file may leave open. Each is a parameter of the API.
+/// The settings that a statement file may not specify: date order and currency. Each is a parameter of
+/// the API.
 const SETTINGS: [Field; 2] = [
     Field("date_order", Kind::Choice(date_orders)),
     Field("currency", Kind::Choice(choices::currencies)),
@@ -43,7 +45,8 @@ pub(super) struct Report {
     pub(super) file: ImportedFile,
 }
 
-/// Records the lines if staff have confirmed what they saw, and reports on the statement as it is then.
+/// Records the statement's lines as transfers if staff have confirmed the preview, and returns a report
+/// on the statement's resulting state.
 pub(super) async fn run(
     v: &Visit,
     upload: &Upload,
@@ -81,7 +84,7 @@ fn settings_of(upload: &Upload) -> String {
     SETTINGS.map(|field| upload.text(field.0).unwrap_or_default()).join("/")
 }
 
-/// Renders the inputs for what a file may leave open.
+/// Renders the inputs for the settings that a statement file may not specify: date order and currency.
 pub(super) fn settings(v: &Visit, upload: &Upload) -> Markup {
     html! { div.fields { @for field in SETTINGS { (field.input(v, upload.text(field.0).unwrap_or_default(), false)) } } }
 }
@@ -122,7 +125,8 @@ async fn lines(
         _ => 0,
     });
     let shown: Vec<_> = all.iter().skip(page * PAGE_LINES).take(PAGE_LINES).collect();
-    // Staff compare the payer with the buyers of the orders that a line may be for.
+    // Collect the candidate orders of the lines that staff decide, so that they can compare each payer
+    // with those orders' buyers.
     let open = shown
         .iter()
         .filter(|line| line.outcome == StatementOutcome::Undecided || chosen(line).is_some());
@@ -159,7 +163,8 @@ async fn lines(
         @for (number, choice) in elsewhere { (hidden(&format!("{CHOICE}{number}"), choice)) }
         @if statement.recorded + statement.undecided > 0 {
             (hidden("confirmed", "true"))
-            // Enter presses a form's first button, and that must record nothing.
+            // Pressing Enter activates a form's first button, so this hidden one comes first. It only
+            // repeats the check, and records nothing.
             button.hidden name="check" value="true" tabindex="-1" aria-hidden="true" { (text!(v, "console-import-check-again")) }
             div.toolbar { button { (text!(v, "console-statement-submit")) } }
         }
@@ -169,7 +174,7 @@ async fn lines(
     })
 }
 
-/// Renders a line's order, and why the line is left for staff if it is.
+/// Renders the order that a statement line matches and, if staff must decide the line, the reason.
 fn outcome(v: &Visit, line: &StatementLineBody) -> Markup {
     html! {
         @if let Some(order) = &line.order { a href={ "/console/orders/" (order.id) } target="_blank" { code { (order.name()) } } }
@@ -208,7 +213,8 @@ fn inputs(
         parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
     };
     let offered = statement_choices::offered(v, line, chosen, describe);
-    // A typed order is chosen only if the check has accepted it. Its number may be spelled differently.
+    // Preselect an order that staff typed only if the dry run accepted it. Use the order's own name,
+    // because staff may have spelled its number differently.
     let selected = match (chosen, &line.order) {
         (Some(choice), Some(order)) if line.outcome == StatementOutcome::Recorded => {
             format!("{}{}", order.name(), choice.find(':').map_or("", |at| &choice[at..]))

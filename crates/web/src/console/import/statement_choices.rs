@@ -1,6 +1,8 @@
-//! What staff have decided about the lines of a statement, and what they can decide.
+//! The decisions that staff have made about the lines of a bank statement, and the choices that they
+//! have.
 //!
-//! A choice is the API's `assign` without its line: an order, and what the money is to do there.
+//! A choice names an order, and what the money is for in that order. It is a value of the API's `assign`
+//! parameter without the line number.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +16,7 @@ use crate::visit::Visit;
 
 /// The name prefix of the select field that holds a statement line's choice.
 pub(super) const CHOICE: &str = "line.";
-/// Begins the name of the field in which staff type another order for a line.
+/// The name prefix of the field in which staff type another order for a statement line.
 pub(super) const TYPED: &str = "order.";
 /// The choice that keeps a line from being recorded, although it pays its order exactly.
 pub(super) const LEAVE_OUT: &str = "-";
@@ -75,7 +77,8 @@ pub(super) fn offered(
     {
         return choices;
     }
-    // Only staff who were shown the warning can say that it is a further transfer.
+    // Mark the choice as an additional transfer (`:repeat`) only if staff were warned that the line may
+    // be a duplicate.
     let is_repeat = ["same_amount", "similar_line"].contains(&reason)
         || chosen.is_some_and(|choice| choice.ends_with(":repeat"));
     let repeat = if is_repeat { ":repeat" } else { "" };

@@ -11,7 +11,7 @@ use crate::form;
 use crate::multipart::{self, Part};
 use crate::visit::Visit;
 
-/// The API's limit for a file, in Base64.
+/// The size limit for an upload: the API's limit for a file, after Base64 encoding.
 const UPLOAD_BYTES_MAX: usize = FILE_BYTES_MAX.div_ceil(3) * 4;
 /// The button that shows another page of a report. Like "Check again", it imports nothing.
 const PAGE: &str = "page";
@@ -64,7 +64,8 @@ impl Upload {
         let is_kept = |text: &&str| {
             let is_plain =
                 !text.contains(|c: char| c.is_control() && !matches!(c, '\t' | '\r' | '\n'));
-            // A browser sends each line end as CR LF, which can double the size.
+            // Keep the file as text only up to half the size limit, because a browser sends each line
+            // ending as CR LF, which can double the size.
             is_plain && text.len() <= FILE_BYTES_MAX / 2
         };
         match str::from_utf8(file).ok().filter(is_kept) {

@@ -207,7 +207,8 @@ impl Form<'_> {
         }
     }
 
-    /// Renders where the sale's units come from, and which units other sales still hold.
+    /// Renders notes on where the sale's units come from, and on the units that the product's other
+    /// sales still hold.
     fn stock_notes(&self, product: &ProductBody) -> Markup {
         let v = self.v;
         html! {
@@ -247,8 +248,8 @@ impl Form<'_> {
         }
     }
 
-    /// Renders what an empty first day of shipping means. After a pre-order, it means nothing until staff say
-    /// that the units are in stock.
+    /// Renders notes on what happens if the first day of shipping is left empty. After a pre-order, it
+    /// may be empty only if staff confirm that the units are in stock.
     fn first_day_notes(&self) -> Markup {
         let v = self.v;
         let Some(product) = self.product else { return html! {} };
@@ -267,7 +268,8 @@ impl Form<'_> {
     /// accepts.
     fn admission(&self) -> Markup {
         let v = self.v;
-        // Terms that were copied from the last sale must not apply unseen.
+        // Unfold the advanced settings if any has an unusual value, so that terms copied from the last
+        // sale do not apply without staff seeing them.
         let is_unusual = |name: &&str| {
             !["", "false", "default", "open", "exact"].contains(&(self.value)(name).as_str())
         };

@@ -33,7 +33,7 @@ const COLOUR_OPTION: Field = Field("colour_option", Kind::Text);
 pub(super) struct Cell {
     pub(super) options: Options,
     pub(super) units: u64,
-    /// Its own price in the sale.
+    /// The variant's own price in the sale, if it has one.
     pub(super) price: Option<MoneyBody>,
     pub(super) images: Vec<NewProductImage>,
 }
@@ -86,7 +86,8 @@ fn is_column_used(v: &Visit, column: usize) -> bool {
 /// picture field for each colour if the feature level supports variant pictures.
 pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
     let rows = (ROWS..VARIANTS_MAX).rfind(|row| is_row_used(v, *row)).map_or(ROWS, |last| last + 1);
-    // The style sheet never hides a column that was sent with something in it.
+    // Only unused columns get the class that lets the style sheet hide them, so a column that was
+    // submitted with content stays visible.
     let classes: Vec<_> =
         (0..COLUMNS).map(|at| (!is_column_used(v, at)).then(|| format!("column{at}"))).collect();
     let name_input = |name: &str, label: String, placeholder: &str| {
@@ -172,7 +173,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
         let images = errors.check(&field, pictures::entered_list(v, &field)).unwrap_or_default();
         let before = cells.len();
         for (&row, size) in rows.iter().zip(&sizes) {
-            // Skip an empty cell, whose variant does not exist, unless its size has no filled cell at all.
+            // An empty cell creates no variant, so skip it. If its whole row is empty, keep the first
+            // cell, so that it is reported as an error.
             let is_elsewhere = || columns.iter().any(|at| is_filled(v, &units_field(row, *at)));
             let name = units_field(row, column);
             if !is_filled(v, &name) && (is_elsewhere() || column != columns[0]) {

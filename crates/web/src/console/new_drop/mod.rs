@@ -75,7 +75,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         }
     } else {
         if v.path().starts_with("/console/drops") {
-            // This path promises a new product, which needs `ShopProfile`. Below that level, this call fails.
+            // The `/console/drops` page offers a new product, which needs the feature `ShopProfile`.
+            // This call fails if the cluster's feature level lacks it.
             v.send(op::get_shop()).await?;
         }
         let products = v.send(op::list_products().query("limit", 100)).await?.data;
@@ -113,8 +114,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) => return Ok(again(&problem, v.form_value("key"), None)),
         plan => plan?,
     };
-    // A resubmitted form is allowed to find its own draft, which has the same opening time.
-    // Refuse any other draft.
+    // Refuse if the product already has a draft sale, unless that has the same opening time: it may then
+    // come from an earlier submission of this form.
     let draft = existing.as_ref().and_then(repeat::draft);
     if let Some(draft) = draft.filter(|it| rfc3339::parse(&it.opens_at) != Some(plan.opens_at)) {
         return Ok(refused_for(v, draft));
@@ -130,8 +131,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         && sale.draft
         && sale.id != draft.id
     {
-        // The existing draft belongs to another form with the same opening time, so close the sale
-        // just created.
+        // The existing draft has the same opening time but came from another form, so close the sale
+        // that was just created.
         v.send(op::close_sale(&sale.id)).await?;
         return Ok(refused_for(v, draft));
     }
@@ -167,8 +168,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
         && (has_sale || (is_new && !product.draft))
         && product.variants.len() < cells.len()
     {
-        // The form has gained a variant since it was completed. That one has an unused key, so it
-        // would be created with units that are in no sale.
+        // Refuse a resubmitted form that has more variants than when it created the drop. The extra
+        // variant has an unused idempotency key, so it would be created with units that are in no sale.
         let mut problem = Problem::field("", "", String::new());
         problem.body.errors.clear();
         problem.body.code = Code::IdempotencyKeyReused;
@@ -190,8 +191,8 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
     let sale: SaleBody = post(v, sale, "").await?;
 
-    // The product may have been changed after the sale was created: by an earlier attempt, or by
-    // somebody whose change a resubmitted form must not undo.
+    // Set the product's flags only if it has not changed since the sale was created. A later change came
+    // from an earlier attempt, or from somebody whose edit a resubmitted form must not undo.
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
     if product.revision <= sale.revision && !sale.draft {
         match set_flags(v, &product, version, plan.draft, plan.sale_only).await {

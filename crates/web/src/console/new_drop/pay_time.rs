@@ -1,4 +1,4 @@
-//! The fields in which a new drop gets its time to pay.
+//! The "New drop" form's fields for the time that buyers have to pay.
 
 use crate::console::field::{Field, Kind};
 

@@ -30,7 +30,7 @@ use crate::visit::Visit;
 const NEW_OPENED_AGO_MAX_MS: i64 = 60_000;
 /// How far in the past an existing product's sale may open. This is the API's own limit.
 const OPENED_AGO_MAX_MS: i64 = 86_400_000;
-/// Further ahead than five years is a typo.
+/// How far ahead a sale may open. More than five years is assumed to be a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
 
 pub(super) const SHIPS_FROM: Field = Field("ships_from", Kind::Date);
@@ -49,7 +49,7 @@ pub(super) enum Units {
 
 /// The product of a drop.
 pub(super) enum Subject {
-    /// It is created as a draft, whatever the form says.
+    /// A new product. It is always created as a draft, whatever the form says.
     New(Box<NewProduct>),
     /// An existing product, by its id.
     Existing(String),
@@ -72,7 +72,7 @@ pub(super) struct Plan {
     ships_from: Option<String>,
     pickup_instructions: Option<String>,
     title: String,
-    /// `None`: the sale follows its product.
+    /// The sale's own price, or `None` if the sale uses its product's price.
     price: Option<MoneyBody>,
     pub(super) opens_at: Millis,
     closes_at: Option<Millis>,
@@ -170,7 +170,8 @@ impl Plan {
             pickup_instructions: self.pickup_instructions.clone(),
             draft: self.is_sale_draft,
             restock: self.restocks,
-            // The times are already checked here, and "now" is when the form was rendered.
+            // Allow an opening in the past: the times were already validated, and a sale that opens
+            // "now" uses the time when the form was rendered.
             allow_past: true,
             ..NewSale::default()
         });
@@ -302,7 +303,8 @@ fn window(
     } else if opens_at.is_some_and(|at| at > now.plus(OPENS_AHEAD_MAX_MS)) {
         errors.add("opens_at", text!(v, "console-drop-opening-far"));
     }
-    // "Now" is when the form was rendered, so that resubmitting it requests the same sale.
+    // Without an opening time, use the time when the form was rendered, so that resubmitting the form
+    // requests the same sale.
     let opens_at = opens_at.or_else(|| rfc3339::parse(v.form_value("now"))).unwrap_or(now);
     if closes_at.is_some_and(|at| at <= opens_at.max(now)) {
         errors.add("closes_at", text!(v, "console-drop-closing-early"));

@@ -31,9 +31,10 @@ pub(super) async fn last_sale(
     }
 }
 
-/// Returns the texts that the form's fields copy from `last`, by their names.
+/// Returns the values that the "New drop" form copies from the product's `last` sale, by field name.
 pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
-    // Every field is listed, so that a new term does not compile until it is copied or left out.
+    // Every field is listed, so that adding a field to `SaleBody` fails to compile until it is either
+    // copied or ignored here.
     let SaleBody {
         title,
         price,
@@ -103,7 +104,8 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
 
 /// Returns whether staff gave this variant another price than the rest of `sale` has.
 fn has_own_price(sale: &SaleBody, variant: &SaleVariantBody) -> bool {
-    // Every field is listed, as it is for the whole sale.
+    // Every field is listed, so that adding a field to `SaleVariantBody` fails to compile until it is
+    // handled here.
     let SaleVariantBody {
         price,
         follows_product,
@@ -142,7 +144,8 @@ pub(super) fn draft_notice(v: &Visit, draft: &SaleBody) -> Markup {
     html! { p.waiting data-code="has_draft" { (text!(v, "drop-has-draft")) " " a href={ "/console/sales/" (draft.id) } { (draft.title) } } }
 }
 
-/// Renders who is waiting for more of the product: in the lines of its sales, and for its next drop.
+/// Renders how many people are waiting for more of the product: on the waitlists of its sales, and for
+/// its next drop.
 pub(super) fn demand(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         @for sale in product.sales.iter().flatten().filter(|it| it.state != SaleState::Closed) {

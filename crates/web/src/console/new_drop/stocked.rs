@@ -1,5 +1,5 @@
-//! The grid of a product that has its variants already. Their units come from its stock, and are new if that
-//! has too few.
+//! The "New drop" grid for a product that already has variants. The sale takes their units from stock,
+//! and adds new units if the stock is too small.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
@@ -22,7 +22,7 @@ use crate::words::word;
 /// The fields with the names of a new row and a new column.
 const NEW_ROW: &str = "new_size";
 const NEW_COLUMN: &str = "new_colour";
-/// Stands for the new row or column in the name of a field. No grid is this large.
+/// The index that stands for the new row or column in a field name. No real grid is this large.
 const NEW: usize = 999;
 
 fn available(variant: &ProductVariantBody) -> u64 {
@@ -35,7 +35,8 @@ pub(super) fn can_restock(v: &Visit) -> bool {
         && v.may(op::adjust_product_stock::OPERATION)
 }
 
-/// Returns the text that a units input begins with. It is never 0, which would offer something without units.
+/// Returns the initial text of a units input: the available stock, or nothing if that is 0. A 0 would
+/// put the item in the sale without any units.
 pub(super) fn proposed(available: u64) -> String {
     if available == 0 { String::new() } else { available.to_string() }
 }
@@ -65,7 +66,8 @@ fn grid_of(product: &ProductBody) -> Grid<'_> {
     Grid::new(&options, colours::option(product))
 }
 
-/// Returns the name of the option down the side, if there is exactly one.
+/// Returns the name of the option that labels the grid's rows, such as the size, if the rows have
+/// exactly one option.
 fn row_option<'g>(grid: &'g Grid<'_>) -> Option<&'g String> {
     let first = grid.rows.first()?;
     if first.len() == 1 { first.keys().next() } else { None }
@@ -143,8 +145,8 @@ fn new_price_field(row: usize, column: usize) -> String {
     format!("new_price{row}-{column}")
 }
 
-/// Renders the same grid for the variants that cost something else than the rest. It is folded unless one of
-/// them does. `value` gives the text of each field.
+/// Renders a grid of price inputs, for variants whose price differs from the rest of the sale. It is
+/// collapsed unless some variant has such a price. `value` gives the text of each field.
 pub(super) fn price_inputs(
     v: &Visit,
     product: &ProductBody,

@@ -36,7 +36,8 @@ pub(super) async fn show(
     let money_facts = payments::of(v, &order).await?;
     let linked = [&order.reinstates, &order.reinstated_as].into_iter().flatten();
     let titles = Titles::of(v, linked.map(String::as_str).collect()).await;
-    // Skip the second reveal if staff gave a reason: the audit log already has their entry.
+    // If staff have just revealed the address, do not fetch the customer as well: the audit log already
+    // has an entry for that reveal, with their reason.
     let unrevealed = if revealed.is_some() { &[] } else { std::slice::from_ref(&order) };
     let (customers, notice) = customers::of(v, unrevealed).await?;
     let customer = customers.first();
@@ -120,7 +121,8 @@ fn customer_box(
     html! {
         @if let Some(address) = address {
             div.customer {
-                // Without an account, the name is that of the recipient.
+                // For a customer without an account, the name is just the recipient's, so it is not
+                // shown separately.
                 @if let Some(customer) = customer.filter(|it| it.email.is_some()) { p { (customers::name(customer)) } }
                 @match address {
                     Some(address) if has_parcel(order) => (address_lines(v, address)),

@@ -15,7 +15,8 @@ use crate::form;
 use crate::order_lines::has_parcel;
 use crate::visit::Visit;
 
-/// The actions in the order of the menu. The others have their buttons beside the facts that they are about.
+/// The actions in the order page's menu, in display order. All other actions have their buttons next to
+/// the details that they concern.
 const STEPS: [OrderAction; 16] = [
     OrderAction::Ship,
     OrderAction::Deliver,

@@ -5,18 +5,19 @@ use maud::{Markup, html};
 
 /// Where each variant is in the grid.
 pub(in crate::console) struct Grid<'o> {
-    /// The name of the option along the top. Without one, the grid is a single column.
+    /// The name of the option that labels the columns. Without one, the grid has a single column.
     pub(in crate::console) across: Option<&'o str>,
-    /// The other options of each row.
+    /// For each row, the values of all options except the one that labels the columns.
     pub(in crate::console) rows: Vec<Options>,
-    /// The values of the option along the top.
+    /// The values of the option that labels the columns.
     pub(in crate::console) columns: Vec<String>,
     /// The row and the column of each variant.
     places: Vec<(usize, usize)>,
 }
 
 impl<'o> Grid<'o> {
-    /// Lays out variants with these options. The option `colour` goes along the top, if each has another too.
+    /// Lays out variants, given by their options, in a grid. The option `colour` labels the columns if
+    /// every variant also has another option.
     pub(in crate::console) fn new(variants: &[&Options], colour: Option<&'o str>) -> Self {
         let has_two = variants.iter().all(|options| options.len() > 1);
         let across = if has_two { colour } else { None };
@@ -50,7 +51,7 @@ impl<'o> Grid<'o> {
         self.table(&columns, rows)
     }
 
-    /// Renders a grid with these heads of columns, and these heads and cells of rows.
+    /// Renders a grid from its column headings and its rows, each given as a heading and cells.
     pub(in crate::console) fn table(
         &self,
         columns: &[Markup],

@@ -15,8 +15,8 @@ pub(in crate::console) struct Head<'t> {
     pub(in crate::console) facts: Markup,
     pub(in crate::console) main: Markup,
     pub(in crate::console) menu: Markup,
-    /// On a page that follows its object: the script replaces the actions only when this value changes, so
-    /// that no dialog closes while it is in use.
+    /// A version marker for a page that updates live. The script replaces the action buttons only when
+    /// this value changes, so that an open dialog is not closed.
     pub(in crate::console) live: Option<String>,
 }
 
@@ -75,7 +75,7 @@ pub(in crate::console) fn card(title: &str, content: &Markup) -> Markup {
     html! { @if !content.0.is_empty() { section.box { h2 { (title) } (content) } } }
 }
 
-/// Renders a row of figures, each under the word for it.
+/// Renders a row of figures, each below its translated label.
 pub(in crate::console) fn figures<'n, T: maud::Render>(
     v: &Visit,
     figures: impl IntoIterator<Item = (&'n str, T)>,

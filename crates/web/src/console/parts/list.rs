@@ -10,7 +10,7 @@ use crate::words::word;
 
 /// A link to one of several views of a page.
 pub(in crate::console) struct Tab {
-    /// The word for its label.
+    /// The translation key of the tab's label.
     pub(in crate::console) name: &'static str,
     pub(in crate::console) path: String,
     /// How many items it has, if that is known and not 0.

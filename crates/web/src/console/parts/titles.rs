@@ -54,7 +54,8 @@ impl Titles {
     }
 }
 
-/// Returns the part of the console that has a page for this id.
+/// Returns the path segment, such as `orders`, under which the console has a page for the object with
+/// this id.
 fn folder(id: &str) -> Option<&'static str> {
     match id.split_once('_')?.0 {
         "ord" => Some("orders"),

@@ -30,7 +30,7 @@ static FORMS: Semaphore = Semaphore::const_new(4);
 /// updates the picture fields. If a file cannot be added, the rest of the form is kept and the
 /// field says why.
 pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
-    // An import reads its file itself.
+    // Leave an import's upload alone, because the import handler reads the file itself.
     let is_import = v.path().starts_with("/console/imports/");
     let upload = if is_import { None } else { v.take_upload() };
     let _permit = if upload.is_some() {
@@ -106,7 +106,7 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
             ));
         }
         let position = position.unwrap_or(place);
-        // If two have the same position, the one that was moved there takes it.
+        // If two pictures have the same position, the one that was moved there gets it.
         rows.push(((position, position.cmp(&place)), Picture { id, alt: entered("alt") }));
     }
     rows.sort_by_key(|(order, _)| *order);

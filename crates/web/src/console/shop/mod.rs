@@ -73,7 +73,7 @@ const SHIPPING: Field = Field("shipping", Given);
 /// The shop's languages, which have inputs of their own.
 const LANGUAGES: Field = Field("languages", Given);
 
-/// The pages: the word for each tab, and its path.
+/// The pages of the shop's profile: the translation key of each tab's label, and its path.
 const TABS: [(&str, &str); 4] = [
     ("shop.look", "/console/shop"),
     ("shop.payment", "/console/shop/payment"),
@@ -147,7 +147,8 @@ async fn submit(v: &Visit, part: &str) -> Result<Page, PageError> {
         Err(error) => (Vec::new(), Err(error)),
     };
     let Err(error) = saved else { return Ok(Page::Redirect(format!("{}?saved=1", v.path()))) };
-    // Ignore errors: keeping what was typed matters more than this count.
+    // Ignore a failure to count the people on waitlists: showing the form again with what was typed
+    // matters more.
     let line = audience::of_shop(v, |_| true).await.unwrap_or_default();
     match error {
         // The form keeps what staff have changed, and takes all other fields from the new version.

@@ -1,4 +1,5 @@
-//! The shipping rules in the form of the profile: a row of countries, fee, threshold and tax each.
+//! The table of shipping rules in the shop's profile form. Each row has countries, a fee, a threshold
+//! for free shipping and a tax rate.
 
 use firstcome_api_types::country::Country;
 use firstcome_api_types::money::MoneyBody;
@@ -15,9 +16,9 @@ use crate::visit::Visit;
 use crate::words::word;
 
 const COLUMNS: [&str; 4] = ["countries", "fee", "free_from", "tax_rate"];
-/// Rules that can be added at a time. The style sheet shows them one by one.
+/// The number of blank rows for adding shipping rules. The style sheet reveals them one at a time.
 const EMPTY_ROWS: usize = 10;
-/// Stands for the [`EU_MEMBERS`] that no other rule names.
+/// The code that stands for all [`EU_MEMBERS`] that no other shipping rule names.
 const EU: &str = "EU";
 const EU_MEMBERS: [&str; 27] = [
     "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU", "IE", "IT",
@@ -92,7 +93,7 @@ pub(super) fn entered(
             .into_iter()
             .flat_map(|code| if code == EU { rest_of_eu.clone() } else { vec![code] });
         let countries: Vec<_> = codes.map(str::to_owned).collect();
-        // A form without the column leaves the rates as they are.
+        // If the form has no tax rate column, keep the stored rate.
         let stored = countries.first().and_then(|code| shop.shipping_rule(code)?.tax_basis_points);
         let tax_basis_points = if v.form().contains_key("tax_rate0") { rate } else { stored };
         ShippingRuleBody { countries, fee, free_from, tax_basis_points }

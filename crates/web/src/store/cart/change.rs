@@ -47,7 +47,8 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     if url::is_sale(target) {
         require_room(v, target, quantity).await?;
     }
-    // A sale has a limit, which a second click should not exceed.
+    // For a sale, replace the quantity instead of adding to it, so that a second click does not exceed
+    // the sale's purchase limit.
     let items = if url::is_sale(target) { Vec::new() } else { load(v).await? };
     let before = items.iter().find(|it| it.target_id == target);
     let price = match before {

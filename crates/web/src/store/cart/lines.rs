@@ -10,7 +10,7 @@ use crate::form;
 use crate::problem::Problem;
 use crate::visit::{Visit, quantity_field_of};
 
-/// The field with what the page showed.
+/// The hidden field with the items and quantities that the cart page showed.
 pub(super) const SHOWN: &str = "shown";
 
 /// An item as the page showed it, and with the quantity that was typed.
@@ -32,7 +32,8 @@ pub(super) fn shown(items: &[WishBody]) -> String {
 /// without a quantity input keeps its displayed quantity.
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
-        // A page of an earlier release has the unit price between the id and the quantity.
+        // Take the first and the last part, because a page from an earlier release has the unit price
+        // between the id and the quantity.
         Some((text.split_once(':')?.0, text.rsplit_once(':')?.1.parse().ok()?))
     });
     shown

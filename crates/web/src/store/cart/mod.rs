@@ -57,7 +57,8 @@ pub(crate) async fn count(v: &Visit) {
 async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items);
-    // Items beyond what one order can hold get no picture or terms, which bounds these requests.
+    // Load pictures and terms only for as many items as one order can hold, to bound the number of API
+    // requests.
     let mut products = Vec::new();
     let mut rows = Vec::new();
     let mut sales = Vec::new();

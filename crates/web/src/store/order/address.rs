@@ -25,7 +25,8 @@ use crate::{form, url};
 
 /// The hidden field with the version of the order that the buyer saw.
 const SEEN_VERSION: &str = "seen_version";
-/// The hidden field with a hash of the address that they saw, to tell them whether it is what has changed.
+/// The hidden field with a hash of the address that the buyer saw. After a conflict, it shows whether
+/// the address is what changed.
 const SEEN_ADDRESS: &str = "seen_address";
 
 /// Hashes the order's address, so that a form can detect that it has changed.
@@ -101,7 +102,8 @@ fn forms(
     let others = served.iter().map(|it| (&it.id, it.to_delivery_address()));
     let others: Vec<_> = others.filter(|(_, address)| !is_current(address)).collect();
     let back = url::order(&order.id);
-    // After a typing error the form keeps the version that the buyer saw. After a conflict they see the new one.
+    // After invalid input, the form keeps the order version that the buyer saw. After a conflict, it
+    // gets the current version, which the buyer now sees.
     let is_unchanged = refusal.is_some_and(|it| it.code != Code::VersionMismatch);
     let seen = html! {
         @for (name, now) in [(SEEN_VERSION, order.version.to_string()), (SEEN_ADDRESS, fingerprint(order))] {
@@ -168,7 +170,8 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     v.submit(seen.into_iter().fold(op::set_order_address(id, &body), Request::if_match)).await?;
     if let Some(address) = body.address {
         address_form::fill_account(v, &address).await;
-        // The order has its address and the hold is running, so an error here must not stop the buyer.
+        // The order already has its address, and its reservation is counting down. So a failure to save
+        // the address to the account must not stop the buyer.
         if saves == Some(true) && v.submit(op::add_address(&address)).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");
         }

@@ -168,7 +168,8 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         (status::details(v, order))
         (elsewhere)
         @if is_back_in_cart { p.waiting { a href="/wishlist" { (text!(v, "wishlist-is-back")) } } }
-        // On a reservation's page, a second form would look like the step that completes the order.
+        // On a reservation's page, ask for the name only if it is required first. Otherwise this form
+        // would look like the step that completes the order.
         @if is_name_first || (lacks_name && !order.reservation) { (name::request(v, order, is_name_first)) }
         // What the buyer has to do, or to check before ordering, comes first.
         @let is_address_first = order.address_required || refusal.is_some() || (is_held && order.reservation);

@@ -21,7 +21,8 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     let is_free = is_free(v, order);
     let needs_address = order.address_required;
     html! {
-        // A buyer who has ordered has no steps left here.
+        // Show the checkout steps only until the buyer has committed to the order and given any required
+        // address.
         @if order.committed_at.is_none() || needs_address { ol.progress {
             li { (text!(v, "progress-reserved")) }
             @if has_parcel(order) { li aria-current=[needs_address.then_some("step")] { (text!(v, "progress-address")) } }

@@ -45,7 +45,8 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
         (line.ships_from_changed, line.called_off, line.returning_quantity) = (false, false, 0);
         line.refunded_quantity = 0;
     }
-    // Paying back a surplus or a duplicate payment refunds nothing of what the receipt lists.
+    // Omit refunds of an overpayment or a duplicate payment, because they refund nothing that the
+    // receipt lists.
     order.payment.refunds.retain(|it| it.reason != "payment_not_accepted");
     let body = html! {
         article.column.receipt {

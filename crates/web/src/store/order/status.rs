@@ -1,4 +1,5 @@
-//! An order's status in words. A status that a timer assumed is never stated as a fact.
+//! Describes an order's status for its buyer. A status that was set by a timer, and so is only assumed,
+//! is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderEnd, OrderStatus};
@@ -15,7 +16,8 @@ use firstcome_api_types::tracking;
 
 /// Returns a short, translated description of an order's status for its buyer.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
-    // Level 1 does not record whether a timer set the status, but a tracking number came from staff.
+    // An order from feature level 1 does not record whether a timer set its status. A tracking number at
+    // least shows that staff shipped it.
     let is_unknown = order.number.is_none()
         && (order.status == OrderStatus::Delivered || order.tracking_no.is_none());
     let has_parcel = has_parcel(order);
@@ -52,7 +54,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
         OrderStatus::Expired if order.reservation || order.total.amount == 0 => {
             text!(v, "order-status-reservation-expired")
         }
-        // An order that was fully paid expires only for lack of an address.
+        // A fully paid order can expire only because its address was never given.
         OrderStatus::Expired
             if order
                 .payment

@@ -20,11 +20,11 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
 
-/// The refusals of a step that the order's current status does not allow.
+/// The error codes which mean that the order's current status does not allow the buyer's action.
 const OUT_OF_DATE: [Code; 4] =
     [Code::HandledElsewhere, Code::NotCancelable, Code::NotReturnable, Code::WrongStatus];
 
-/// A step that a buyer takes.
+/// An action that a buyer can take on an order, such as canceling it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::store) enum Step {
     Cancel,
@@ -36,7 +36,7 @@ pub(in crate::store) enum Step {
 impl Step {
     const ALL: [Self; 4] = [Self::Cancel, Self::Receive, Self::Return, Self::WithdrawReturn];
 
-    /// The step with this last path segment.
+    /// Returns the action whose URL ends with this path segment.
     pub(in crate::store) fn named(segment: &str) -> Result<Self, PageError> {
         Self::ALL.into_iter().find(|step| step.segment() == segment).ok_or(PageError::NotFound)
     }
@@ -125,8 +125,9 @@ fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Markup> {
 /// Renders a button for each action that the buyer can take on the order now, such as canceling or
 /// returning it.
 pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Markup {
-    // A withdrawal does what canceling or returning does, so the page offers only one of them. Canceling wins
-    // where there is no contract yet, or where a withdrawal would have to wait for staff.
+    // A legal withdrawal has the same effect as canceling or returning, so the page offers only one of
+    // them. It prefers canceling if there is no contract yet, or if a withdrawal would need a decision
+    // by staff.
     let is_final_sale = order.lines.iter().any(|line| !line.returnable && units_left(line) > 0);
     let prefers_cancel = Step::Cancel.is_offered(order) && (order.reservation || is_final_sale);
     let withdraws = order.allows(&OrderAction::Withdraw) && !prefers_cancel;
@@ -170,7 +171,7 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
                     v.mark(&problem);
                     return Ok(question(v, &order, step, Some(&problem)));
                 }
-                // If no return is possible, the API says so.
+                // Send the request even if nothing can be returned, and let the API refuse it.
                 lines => op::return_order(id, &NewReturn { lines: lines.unwrap_or_default() }),
             }
         }

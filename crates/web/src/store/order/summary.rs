@@ -85,8 +85,8 @@ pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
     html! { @for place in places { p.instructions { strong { (text!(v, "order-pickup")) } br; (place) } } }
 }
 
-/// Returns the total with the shipping fee in it, and below it the day of a pre-order. A phone shows this above
-/// the buttons that pay, which may cover the table.
+/// Returns the order's total as text, including the shipping fee, and on a second line a pre-order's
+/// shipping date. Phones show this above the payment buttons, which may cover the table of costs.
 pub(in crate::store) fn total_text(v: &Visit, order: &OrderBody) -> String {
     let total = money(v, &order.total);
     let sum = if order.shipping.amount > 0 {

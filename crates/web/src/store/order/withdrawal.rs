@@ -126,8 +126,9 @@ async fn statement<'v>(
     })
 }
 
-/// Renders the units that wait for staff or for their return, if the buyer could state more of the
-/// same item. A new statement includes them. `all` has the remaining units of each line.
+/// Renders the units that the buyer has already withdrawn or is returning, if more of the same item
+/// could be withdrawn. A new withdrawal includes those units instead of adding to them. `all` has the
+/// remaining units of each line.
 fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
     let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));

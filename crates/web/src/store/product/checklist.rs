@@ -10,7 +10,7 @@ use crate::store::reminder;
 use crate::url;
 use crate::visit::Visit;
 
-/// Stands for the chosen variant in a link that the script keeps up to date.
+/// The placeholder for the chosen variant in a link. The script replaces it whenever the choice changes.
 const CHOICE: &str = "CHOICE";
 
 /// Somebody who is logged in.

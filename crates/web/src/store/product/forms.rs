@@ -51,7 +51,8 @@ fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str)
             @if offer.variants.is_empty() { (hidden("target", offer.id)) }
             @else { (picker(v, product, offer, country)) }
             (order_fields(v, product, offer))
-            // Until entries open, the reminder takes the place of the button that cannot be pressed yet.
+            // Until the draw takes entries, the reminder button is shown instead of the disabled entry
+            // button.
             @let is_waiting = offer.entries_open_at.is_some();
             button.big disabled[is_waiting] hidden[is_waiting && offer.can_remind] { (text!(v, "draw-enter")) }
             @if let Some(sale) = offer.sale.filter(|_| offer.can_remind) { (reminder::button(v, sale, is_waiting)) }

@@ -1,5 +1,5 @@
-//! The parts of a sale's page that depend on its state. A page with an event stream also has those of
-//! the other states, so that `sale.js` can switch without a request.
+//! The parts of a sale's page that depend on the sale's state. A page with an event stream also includes
+//! the parts for the other states, so that `sale.js` can switch without a request.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;

@@ -89,7 +89,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let mut sales = product.sales.clone().unwrap_or_default();
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
-    // Of the sales that have opened, the newest comes first. Of the others, the next to open does.
+    // Among sales that have opened, the newest comes first. Among scheduled sales, the next to open
+    // comes first.
     sales.sort_by(|one, other| other.opens_at.cmp(&one.opens_at));
     sales.sort_by_key(|sale| {
         let is_last_resort = rank(sale).is_none();
@@ -97,7 +98,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
         (is_last_resort, !successor::is_public(sale), rank(sale), awaited)
     });
     let is_for_sale = product.status == Availability::Available && !product.sale_only;
-    // If the sale is sold out too, offer the product's own waitlist instead.
+    // If the product's best sale is sold out and the product has its own waitlist, show the product's
+    // page with that waitlist instead.
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
     if let Some(sale) = first.filter(|_| !is_for_sale) {
@@ -105,7 +107,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Ok(successor::with_others(v, sale_page(v, sale, &product, None).await?, others));
     }
     if !product.variants.is_empty() {
-        // The parent's sales do not include a sale of a single variant.
+        // Also look for sales of a single variant, which the parent product does not list among its
+        // sales.
         let others = current_sales(v).await?.into_iter();
         sales.extend(others.filter(|it| it.product_id != product.id && is_sale_of(it, &product)));
     }

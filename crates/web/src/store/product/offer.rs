@@ -42,11 +42,11 @@ pub(in crate::store) struct Offer<'a> {
     chosen: Option<usize>,
     /// The option that buyers choose first, if that is not the first by name.
     lead: Option<&'a str>,
-    /// The first variant of the colour that was chosen without a size.
+    /// If the buyer has chosen a colour but no size, the index of that colour's first variant.
     colour: Option<usize>,
 }
 
-/// One size, or whatever else the options name.
+/// One variant of an offer, such as a size or a colour.
 #[derive(Clone)]
 pub(super) struct Variant<'a> {
     /// The id that an order names.
@@ -66,7 +66,8 @@ pub(super) struct Variant<'a> {
 
 impl<'a> Offer<'a> {
     pub(in crate::store) fn of_sale(sale: &'a SaleBody) -> Self {
-        // A sale that has no units at all yet still shows what it will have.
+        // Hide variants that never had units, unless the whole sale has none yet. In that case, show
+        // what it will offer.
         let has_units = sale.variants.iter().any(|it| !it.never_stocked);
         let offered = sale.variants.iter().zip(0..).filter(|(it, _)| {
             it.state != SaleState::Discontinued && !(has_units && it.never_stocked)
@@ -99,7 +100,7 @@ impl<'a> Offer<'a> {
         }
     }
 
-    /// `sales` are the current sales of the product.
+    /// Builds the offer of a product's general stock. `sales` are the product's current sales.
     pub(in crate::store) fn of_product(product: &'a ProductBody, sales: &[SaleBody]) -> Self {
         let has_units = |sale: &SaleBody, id: &str| {
             sale.product_id == id
@@ -214,7 +215,8 @@ impl<'a> Offer<'a> {
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
             let lines = match load::lines(v, sale).await {
-                // The lines of a draft are not public, and nobody can join them.
+                // In the preview of a draft, its waitlists are not found, because they are not public
+                // and nobody can join them.
                 Err(error) if error.is_missing() && url::is_preview(v.path()) => return Ok(self),
                 lines => lines?,
             };

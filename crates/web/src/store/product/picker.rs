@@ -74,7 +74,7 @@ fn size(
     variant: &Variant<'_>,
     (country, label): (&str, &str),
 ) -> Markup {
-    // A buyer has one entry, and must not spend it on a size that cannot be won.
+    // A buyer has only one entry in the draw, so do not let them waste it on a size that has no units.
     let is_futile = offer.is_collecting() && variant.is_gone;
     let is_chosen = !is_futile && offer.chosen().is_some_and(|it| it.id == variant.id);
     let has_own_price = !offer.has_one_price();
@@ -98,13 +98,14 @@ fn size(
             small data-stock=(variant.id) data-live[offer.sale.is_none_or(|sale| sale.opening.is_draw())] {
                 @if variant.is_gone { (gone_text) } @else { (stock_text(v, variant.stock)) }
             }
-            // Without script the page reloads until the opening, and other pictures need another page, so
-            // the choice must be in its URL.
+            // Without JavaScript, each size is a link that puts the choice in the URL. Otherwise the
+            // reloads before the opening would lose it, and the size's own pictures could not be shown.
             @if !is_futile && (offer.is_early() || offer.has_other_pictures(variant)) {
                 noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
             }
         }
-        // The style sheet shows this while the size is chosen and sold out.
+        // The link to a newer sale that has this size. The style sheet shows it while the size is
+        // selected and sold out.
         @if let Some(href) = newer { a.button.newer href=(href) { (text!(v, "successor-size-link", size = variant.label())) } }
         (hidden(&price_field_of(variant.id), &variant.price.amount.to_string()))
     }

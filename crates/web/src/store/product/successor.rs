@@ -1,6 +1,7 @@
-//! Links that last: the link and the card of a sale that has ended lead to its product's next sale.
+//! Keeps old links useful: the URL and the card of a sale that has ended lead to its product's next
+//! sale.
 //!
-//! Sales are read without a token, so a draft's are never found.
+//! Sales are read without a token, so those of a draft product are never found.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
@@ -41,7 +42,7 @@ pub(in crate::store) async fn best_sale(
     };
     sales.retain(is_candidate);
     if sales.is_empty() && !product.variants.is_empty() {
-        // The parent's sales do not include a sale of a single variant.
+        // Search all current sales, because a parent product does not list a sale of a single variant.
         sales = current_sales(v).await?;
         sales.retain(|it| is_sale_of(it, product) && is_candidate(it));
     }
@@ -99,7 +100,7 @@ pub(super) fn url_of_variant(
 /// own page and links to the next sale. A POST always gets the page of `sale` itself.
 pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> {
     let product = load::product(v, &sale.product_id).await?;
-    // A refused form is shown again for the sale that it named.
+    // After a POST, the refused form is shown again for the same sale, not for its successor.
     let next = if v.method() == Method::POST { None } else { of(v, sale, &product).await? };
     let Some(next) = next else { return sale_page(v, sale, &product, None).await };
     // A variant has another id in every sale, so the choice is passed on as the id of its product.

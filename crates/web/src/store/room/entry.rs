@@ -73,7 +73,8 @@ impl Entry {
     }
 }
 
-/// What a verifier needs, and nothing about the buyer. `None` unless it is in a draw.
+/// Returns the JSON receipt of a draw entry, with what is needed to verify it and nothing about the
+/// buyer. Returns `None` if the entry is not in a draw.
 pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> {
     let id = &entry.id;
     let draw = entry.draw.as_ref()?;

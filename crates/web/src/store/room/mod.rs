@@ -134,7 +134,7 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
         Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,
         // The entry is for general stock, which has no waiting room.
         Err(PageError::NotFound) => waitlist::give_up(v, id).await?,
-        // Its sale is withdrawn.
+        // The entry's sale has been taken off sale and cannot be loaded, but the buyer can still leave.
         Err(error) if error.is_missing() => waitlist::give_up(v, id).await?,
         Err(error) => return Err(error),
     }
@@ -170,7 +170,8 @@ pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.status < 500 && !problem.retryable => {
             match waitlist::enter(v, &entry.line, quantity, &form::new_key()).await {
                 Ok(old) => Ok(Page::Redirect(format!("{}?notice=refused", url::place(&old.id)))),
-                // The page says that the place is gone.
+                // Re-entering the original draw failed too. The entry's page tells the buyer that their
+                // place is lost.
                 Err(_) => back(""),
             }
         }

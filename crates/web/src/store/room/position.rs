@@ -42,7 +42,7 @@ pub(super) fn in_line(
 ) -> Markup {
     let body = &entry.body;
     let has_draw = entry.sale.opening.is_draw();
-    // Without a draw, a position that is not exact is a lower bound.
+    // Without a draw, an inexact position is only a lower bound, so it is not used.
     let position = body.position.filter(|_| body.position_exact || has_draw);
     let ahead = position.unwrap_or_else(|| line.waiting.saturating_sub(1));
     let place = body.draw.as_ref().and_then(|draw| draw.place);

@@ -16,7 +16,8 @@ use crate::command::backup::source::Source;
 
 const PARALLEL_READS: usize = 16;
 
-/// The result of downloading the log of one history.
+/// The result of downloading the log of one incarnation of the cluster. Each restore or recovery starts
+/// a new incarnation.
 #[derive(Default)]
 struct Downloads {
     /// The files that were stored, in ascending order.
@@ -25,8 +26,9 @@ struct Downloads {
 }
 
 impl BucketSource<'_> {
-    /// Downloads into `dir` the log after the backup, and that of later histories up to `current`, in
-    /// which a restore looks for erasures. Adds the folders of `--archive`, if it was given.
+    /// Downloads into `dir` the log that follows the backup, and adds it to `source`. Also downloads the
+    /// logs of the cluster's later incarnations up to `current`, which the restore searches for erasures
+    /// to reapply. Includes the folders of `--archive`, if it was given.
     pub(super) async fn add_log(
         &self,
         files: ShopFiles<'_>,
@@ -70,7 +72,8 @@ impl BucketSource<'_> {
         self.replay.extend_from(dir, source)
     }
 
-    /// Downloads into the new directory `folder` the files of a history that end after `after`.
+    /// Downloads the log files of one cluster incarnation that end after revision `after` into the new
+    /// directory `folder`.
     async fn download_log(
         &self,
         files: ShopFiles<'_>,
@@ -109,7 +112,8 @@ impl BucketSource<'_> {
         Ok(downloads)
     }
 
-    /// Fails if the way from the backup to the target leads through a file that could not be read.
+    /// Fails if replaying the log from the backup to the restore's target needs a file that could not be
+    /// read.
     fn require_needed_files(
         &self,
         files: ShopFiles<'_>,

@@ -33,7 +33,7 @@ use crate::password;
 const HEAD_BYTES: u64 = 65 << 10;
 /// If this many backups fail for temporary reasons, the bucket itself is failing.
 const TEMPORARY_FAILURES_MAX: usize = 3;
-/// The most backups that are tried because the log does not continue from them.
+/// The restore gives up after this many backups from which the archived log does not continue.
 const MISFITS_MAX: usize = 3;
 
 /// How to reach the bucket.
@@ -75,7 +75,8 @@ pub(super) fn is_url(from: &Path) -> bool {
 struct Candidate {
     name: String,
     incarnation: u32,
-    /// `None` if the name does not say it, and the head cannot be read.
+    /// The backup's revision, or `None` if its file name does not include it and its header cannot be
+    /// read.
     revision: Option<u64>,
     time: Millis,
 }
@@ -126,8 +127,8 @@ impl<'a> BucketSource<'a> {
         })
     }
 
-    /// Restores the current history into `staging`. Returns the downloaded files, the unfinished
-    /// restore and the id of its node.
+    /// Restores the shop's current incarnation from the bucket into `staging`. Returns the downloaded
+    /// files, the unfinished restore and the id of its node.
     pub(super) async fn restore(
         &self,
         staging: &Staging,
@@ -138,8 +139,8 @@ impl<'a> BucketSource<'a> {
         let files = ShopFiles { bucket: &self.bucket, shop: &shop };
         let highest = backups.iter().map(|it| it.incarnation).max().unwrap_or(0);
 
-        // Verifying the claims needs a key from a backup, so first guess the
-        // incarnation from unverified claims.
+        // Claims are the bucket's files that name the cluster's current incarnation. Verifying them
+        // needs a key from a backup, so first guess the incarnation from the unverified claims.
         let claims = files.claims(None).await.map_err(|error| self.failed(&error))?;
         let has_backup =
             |incarnation: &u32| backups.iter().any(|it| it.incarnation == *incarnation);
@@ -160,8 +161,9 @@ impl<'a> BucketSource<'a> {
         self.restore_history(files, &backups, current, staging).await
     }
 
-    /// Restores from the newest good one of the sorted `backups` that leads to the target. That is one
-    /// of the history `current`, unless the operator accepts a loss.
+    /// Restores from the newest intact one of the sorted `backups` from which the restore's target can
+    /// be reached. Considers only backups of the incarnation `current`, unless the operator accepts
+    /// losing changes.
     async fn restore_history(
         &self,
         files: ShopFiles<'_>,
@@ -308,7 +310,8 @@ impl<'a> BucketSource<'a> {
         self.unreadable.borrow().iter().any(|(known, _)| known.name == backup.name)
     }
 
-    /// Names a backup that cannot be read, and remembers it. Fails if the whole bucket seems to fail.
+    /// Warns that a backup cannot be read, and remembers it. Fails if the whole bucket seems to be
+    /// failing.
     fn skip(&self, backup: &Candidate, error: BucketError) -> anyhow::Result<()> {
         let mut unreadable = self.unreadable.borrow_mut();
         let earlier = unreadable.iter().filter(|(_, error)| error.is_temporary()).count();
@@ -327,7 +330,8 @@ impl<'a> BucketSource<'a> {
             .into()
     }
 
-    /// Explains that the restore needs an object that cannot be read. `instead` follows the advice.
+    /// Builds the error for a bucket object that the restore needs but cannot read. `instead` is
+    /// appended to the advice, to offer an alternative.
     fn failed_to_read(&self, name: &str, error: &BucketError, instead: &str) -> anyhow::Error {
         let (exit, advice) = advice_on(error);
         let bucket = &self.bucket;

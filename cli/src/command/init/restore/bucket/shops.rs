@@ -24,7 +24,8 @@ impl BucketSource<'_> {
         if let Some(chosen) = self.cluster {
             shops.retain(|id, _| id == chosen);
         } else if shops.keys().any(|id| !id.starts_with(COPY_PREFIX)) {
-            // A copy has the real shop's master key, and must never be restored in its place.
+            // Leave out rehearsal copies: they have the real shop's master key, and must never be
+            // restored in its place.
             for id in shops.keys().filter(|id| id.starts_with(COPY_PREFIX)) {
                 output::note(&format!("A copy for a rehearsal is left out: --cluster {id}"));
             }

@@ -19,11 +19,12 @@ use crate::payment::http::Outgoing;
 use crate::payment::limiter::Permit;
 
 const REDIRECTS_MAX: usize = 3;
-/// WooCommerce's template of the pay page has these in its form. The placeholder loads the checkout's
-/// scripts too, so the bare names would also be found there.
+/// HTML fragments that identify the form on WooCommerce's payment page. Bare names would not do: a
+/// "coming soon" placeholder page loads the checkout's scripts too, and those contain the names.
 const PAY_FORM_MARKS: [&str; 3] =
     [r#""woocommerce_pay""#, "woocommerce-pay-nonce", r#"id="order_review""#];
-/// A gateway that is turned on but lacks its keys leaves the form's list of methods without an input.
+/// Identifies the list of payment methods in the payment form. A gateway that is enabled but lacks its
+/// keys leaves this list without an input.
 const METHOD_LIST: &str = r#"class="wc_payment_methods"#;
 const METHOD_INPUT: &str = r#"name="payment_method""#;
 const PLACEHOLDER_MARKS: [&str; 3] =
@@ -103,7 +104,8 @@ impl WooCommerce {
     /// Checks that the key can read orders, and that `WooCommerce` is recent enough. A shop that
     /// does not reveal its version passes if it can filter orders by our marker.
     async fn test_reading(&self, permit: &Permit<'_>) -> Result<(), CallError> {
-        // No order has this marker, so any result shows that the filter is missing.
+        // No order has exactly this `created_via` value, so any result shows that the shop does not
+        // support that filter.
         self.find_marked(permit, ORIGIN).await?;
         let query = [("_fields", "environment.version")];
         let status = self.client.get_optional(permit, "/system_status", &query).await;
@@ -171,7 +173,8 @@ impl WooCommerce {
                 [product] if product.is_parent() => "parent_product",
                 [product] => {
                     let parent = self.parent_of(permit, product).await?;
-                    // A variation of a private product calls itself published.
+                    // Check the parent too, because a variation reports itself as published even if its
+                    // parent product is private.
                     if parent.iter().chain([product]).all(|it| it.status == "publish") {
                         report.add("on_public_sale", sku);
                     }

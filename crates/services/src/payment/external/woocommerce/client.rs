@@ -28,7 +28,7 @@ pub(super) const BLOCKED: &str = "request_blocked";
 pub(super) const CRASHED: &str = "server_error_500";
 pub(super) const UNREADABLE: CallError =
     CallError { code: "reply_unreadable", kind: Failure::Unknown };
-/// How many brackets of a PHP warning are skipped on the way to the JSON.
+/// The most brackets that are tried as the start of the JSON, in a body that begins with a PHP warning.
 const BRACKETS_MAX: usize = 64;
 
 pub(in crate::payment) struct Client {
@@ -103,8 +103,8 @@ impl Client {
         query: &[(&str, &str)],
     ) -> Result<Response, CallError> {
         let send = async |is_plain| {
-            // A page cache may ignore `no-store`. With a query that nobody repeats, it can neither answer
-            // from an old response nor give this one to a stranger.
+            // Add a unique query parameter, because a page cache may ignore `no-store`. The cache can
+            // then neither return an old response nor give this one to a stranger.
             let unique = format!("{:032x}", rand::random::<u128>());
             let query = [query, &[("firstcome", &unique)]].concat();
             let target = self.target(route, &query, is_plain);
@@ -167,7 +167,8 @@ impl Client {
         let notes = &self.http.notes;
         let is_api = json_in(&reply.body).is_some_and(|it| it["code"].is_string());
         let (code, kind) = match reply.status.as_u16() {
-            // A firewall may object to one buyer's address alone, so this does not stop other calls at once.
+            // A firewall may block only requests that contain one particular buyer's address, so this
+            // failure does not stop other calls at once.
             403 | 405 | 406 if !is_api => (BLOCKED, Failure::NotSent),
             401 | 403 => (READ_ONLY, Failure::Misconfigured),
             500 => return Err(CallError { code: CRASHED, kind: Failure::Unknown }),

@@ -29,7 +29,8 @@ pub(super) struct Product {
     pub(super) status: String,
     pub(super) stock_quantity: Option<f64>,
     attributes: Vec<Value>,
-    /// As the seller entered it, with or without tax. Plugins may turn the text into a number.
+    /// The product's price as the seller entered it, with or without tax. It is normally a string, but
+    /// plugins may turn it into a number.
     price: Value,
     tax_status: String,
 }
@@ -90,8 +91,8 @@ impl WooCommerce {
             let mut with_email = body.clone();
             with_email["billing"]["email"] = json!(email);
             let response = post(with_email).await?;
-            // WordPress refuses some valid addresses, such as those with an umlaut. It has made no
-            // order then, and the buyer can still pay for one without an address.
+            // WordPress refuses some valid e-mail addresses, such as those with an umlaut. No order was
+            // created then, so retry without the address: the buyer can still pay.
             if response.code() != "rest_invalid_param" {
                 return self.client.success(permit, response);
             }
@@ -129,7 +130,8 @@ impl WooCommerce {
     async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
         let mut items = Vec::new();
         for line in &cart.lines {
-            // A line with an unknown SKU would be accepted, as a free one without a name.
+            // Look up the product first, because WooCommerce would accept an unknown SKU as a free line
+            // without a name.
             let found = self.products(permit, &line.sku, CACHE_TIME).await?;
             let Some(product) = found.first().filter(|it| found.len() == 1 && !it.is_parent())
             else {
@@ -201,7 +203,8 @@ impl WooCommerce {
             return Ok(Vec::new());
         }
         let mut found: Vec<Product> = self.client.get(permit, "/products", &[("sku", sku)]).await?;
-        // A comma separates SKUs in the filter.
+        // Keep only exact matches, because WooCommerce's filter treats a comma as a separator between
+        // several SKUs.
         found.retain(|it| it.sku.to_lowercase() == sku.to_lowercase());
         self.products.lock().insert(sku.to_owned(), (Instant::now(), found.clone()));
         Ok(found)

@@ -113,8 +113,9 @@ impl WooCommerce {
         }))
     }
 
-    /// Turns the failure of a write into a refusal if the order's own data may have caused it. The shop has
-    /// just answered a read, so it is not down, and the calls for other buyers must go on.
+    /// Turns a failed write into a refusal of this one order, if the order's own data may have caused
+    /// it. WooCommerce has just answered a read, so it is not down, and the calls for other buyers must
+    /// go on.
     fn about_one_order(&self, permit: &Permit<'_>, error: CallError) -> CallError {
         if ![BLOCKED, CRASHED].contains(&error.code) {
             return error;
@@ -131,8 +132,8 @@ impl WooCommerce {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
             return match self.find_marked(request.permit, &marker(request)).await {
-                // No link was ever created in a shop that is too old, so there is nothing to close
-                // or to read.
+                // A WooCommerce version that is too old never had a payment link created in it, so there
+                // is nothing to close or to read.
                 Err(error) if error.code == TOO_OLD.code && request.call != LinkCall::Open => {
                     Ok(None)
                 }
@@ -140,7 +141,8 @@ impl WooCommerce {
             };
         };
         let response = self.client.read(request.permit, &format!("/orders/{id}"), &[]).await?;
-        // Any other 404 may come from a proxy, or from a shop whose API is switched off.
+        // Only WooCommerce's own `invalid_id` error means that the order is gone. Any other 404 may come
+        // from a proxy, or from a shop whose API is switched off.
         let code = response.code();
         if response.status == StatusCode::NOT_FOUND
             && code.starts_with("woocommerce_rest")

@@ -61,7 +61,8 @@ impl WooOrder {
             "completed" => LinkState::Fulfilled,
             "cancelled" | "refunded" | "trash" => LinkState::Closed,
             "on-hold" if is_flagged || self.date_paid.is_none() => LinkState::OnHold,
-            // Plugins add statuses of their own, and a gateway can put a paid order back.
+            // For any other status, go by the payment date: plugins add their own statuses, and a
+            // gateway can move a paid order back to an earlier status.
             _ if self.date_paid.is_some() => LinkState::Paid,
             _ => LinkState::Open,
         }

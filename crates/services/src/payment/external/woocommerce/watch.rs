@@ -1,8 +1,9 @@
-//! The leader polls WooCommerce for changed orders. Its webhooks are not used, because they wait for cron
-//! and contain the buyer's address.
+//! The leader polls WooCommerce for changed orders. Its webhooks are not used, because they wait for
+//! cron and contain the buyer's address.
 //!
-//! A list can be older than the response to one of our own calls. So only a buyer's payment is taken from
-//! it, which a rush brings by the hundred. For any other difference, that order is fetched separately.
+//! A polled list can be older than the response to one of our own calls. So only buyers' payments, which
+//! arrive by the hundred in a rush, are recorded directly from it. For any other difference, the order
+//! is fetched separately.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +26,8 @@ use crate::payment::gateway::CallError;
 use crate::payment::limiter::{Limiter, Permit};
 
 const PERIOD: Duration = Duration::from_secs(10);
-/// A new leader looks this far back. Unfinished links that are older have their own calls.
+/// How far back a new leader starts polling for changed orders. Older payment links that are unfinished
+/// are checked by individual calls.
 const LOOK_BACK_MS: i64 = 24 * 3_600_000;
 const OVERLAP_MS: i64 = 60_000;
 const PAGE_ORDERS: usize = 100;
@@ -112,7 +114,8 @@ async fn poll_changes(
             }
             first_open = first_open.min(changed.max(began - LOOK_BACK_MS));
         }
-        // These orders are compared again, so a proposal that fails is repeated.
+        // A failed proposal can be ignored, because the next poll compares these orders again and
+        // repeats it.
         join_all(actions.into_iter().map(|it| node.propose(Command::by_node(it)))).await;
         if orders.len() < PAGE_ORDERS {
             break;
@@ -137,11 +140,12 @@ async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<Str
 
 /// How an order in WooCommerce relates to our records.
 enum Comparison {
-    /// Its state is recorded, or it is not ours.
+    /// The WooCommerce order's state is already recorded, or the order is not one of ours.
     Same,
-    /// A call about it is under way.
+    /// One of our own calls about this WooCommerce order is still in progress.
     Pending,
-    /// A request that timed out has made it after all, and its link has another order. No units are held for it.
+    /// A request that timed out created this WooCommerce order after all, but its payment link uses
+    /// another order. No units are held for the duplicate.
     Duplicate,
     /// This command brings our records up to date.
     Differs(Box<Action>),
