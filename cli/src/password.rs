@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_file_yields_its_line_and_the_verbatim_form_that_the_first_release_used() {
+    fn a_password_file_is_read_both_trimmed_and_verbatim_as_the_first_release_read_it() {
         for (file, password, verbatim) in [
             (&b" a b \r\n"[..], " a b ", None),
             (b"ab\r", "ab", Some("ab\r")),

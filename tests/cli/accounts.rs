@@ -180,7 +180,7 @@ fn concurrent_wrong_guesses_across_nodes_use_up_the_tries_of_an_e_mail_code() {
 }
 
 #[test]
-fn stale_node_refuses_auth() {
+fn a_node_cut_off_from_the_majority_refuses_authenticated_reads_but_serves_public_ones() {
     let mut cluster = Cluster::start(&[]);
     let tokens = logged_in(&cluster, "stale@example.com");
     let token = text(&tokens, "access_token");

@@ -137,7 +137,7 @@ fn a_restore_reaches_exactly_the_point_that_was_asked_for_or_says_why_not() {
 }
 
 #[test]
-fn the_purge_waits_for_a_broken_archive() {
+fn the_log_is_not_purged_while_archiving_fails() {
     let shop = Shop::start(&[]);
     shop.set_broken(true);
     let first = shop.write();

@@ -33,7 +33,7 @@ fn join(cluster: &Cluster, at: usize) {
 }
 
 #[test]
-fn a_cluster_that_lost_all_its_disks_goes_on_with_a_backup() {
+fn a_cluster_that_lost_all_its_disks_is_restored_from_a_backup() {
     let mut cluster = Cluster::start(&[]);
     let sale = cluster.sale(10, "2026-01-01T00:00:00Z");
     let session = logged_in(&cluster, "kim@example.com");

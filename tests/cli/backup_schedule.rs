@@ -74,7 +74,7 @@ fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
 }
 
 #[test]
-fn a_new_shop_keeps_the_backups_of_the_lost_one() {
+fn a_new_shop_does_not_delete_the_backups_of_the_lost_shop_before_it() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = ["--set=backup.dir=saved", "--set=backup.every=1s", "--set=backup.keep=1"];
     let start = || serving(firstcome(here.path(), &[SERVE, &flags].concat()));
@@ -141,7 +141,7 @@ fn a_bucket_that_never_responds_is_named_by_the_alarm() {
 
 /// Story: a node that was cut off went on saving its old state under ever newer names.
 #[test]
-fn a_node_without_a_leader_names_its_backup_after_its_last_change() {
+fn a_leaderless_node_names_its_backup_by_the_time_of_its_last_applied_entry() {
     let mut cluster = Cluster::start(&[]);
     let saved = cluster.directory().join("saved");
     cluster.sale(1, "2099-01-01T00:00:00Z");

@@ -84,7 +84,7 @@ fn alarm(cluster: &Cluster, at: usize) -> Option<String> {
 }
 
 #[test]
-fn a_draw_waits_for_its_own_round_whatever_relays_send_and_whoever_leads() {
+fn a_draw_waits_for_its_beacon_round_despite_faulty_relays_and_a_leader_change() {
     let beacon = Beacon::new();
     beacon.set_late(true);
     let relays = [Relay::Silent, Relay::Lying, Relay::Uncompressed, Relay::Bloated, Relay::Honest];

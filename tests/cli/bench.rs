@@ -66,7 +66,7 @@ fn opening(flags: &str) -> Output {
 }
 
 #[test]
-fn every_buyer_of_an_opening_gets_a_true_answer_although_the_leader_dies() {
+fn every_buyer_at_a_sale_opening_gets_a_correct_response_although_the_leader_dies() {
     let output = opening("--buyers 60 --connected 30 --units 4 --variants 2 --kill-leader");
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
     let report: Value = serde_json::from_str(&stdout(&output)).expect("JSON");

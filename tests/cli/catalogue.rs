@@ -90,7 +90,7 @@ fn a_sale_takes_the_currency_of_its_product_and_the_time_zone_of_the_shop() {
 }
 
 #[test]
-fn pictures_are_uploaded_in_order_and_kept_by_their_ids() {
+fn product_pictures_keep_their_order_and_can_be_reused_by_id() {
     let shop = with_pictures();
     let create = "product create --name Lamp --price 1EUR --image black.png --alt Off --image";
     shop.exits(64, &format!("{create} white.png"));

@@ -112,7 +112,7 @@ fn a_repaired_learner_stays_a_learner_unless_only_two_voters_are_left() {
 }
 
 #[test]
-fn an_unlisted_node_forms_no_shop_and_is_unready_until_it_votes() {
+fn a_node_missing_from_the_config_forms_no_cluster_and_is_unready_until_it_is_a_voter() {
     let mut cluster = containers();
     let [api, peer] = [0, 1].map(|_| format!("127.0.0.1:{}", free_ports(1)[0]));
     let fourth = cluster.start_at("n4", [&api, &peer], &["--set=autopilot.promote_after=1h"]);
@@ -155,7 +155,7 @@ fn a_container_delays_its_shutdown_until_a_repairing_node_is_a_voter_again() {
 }
 
 #[test]
-fn an_empty_node_starts_when_a_backup_is_restored_beside_it_and_the_others_join() {
+fn an_empty_node_starts_once_a_backup_is_restored_into_it_and_the_others_join() {
     let (mut cluster, sale) = shop();
     cluster.insist("backup save shop.backup");
     cluster.kill(&[0, 1, 2]);
@@ -204,7 +204,7 @@ fn restore(cluster: &Cluster, flags: &str) {
 }
 
 #[test]
-fn empty_founders_join_a_shop_that_runs_without_any_of_them() {
+fn empty_founders_join_a_running_cluster_that_was_restored_on_another_node() {
     let (mut cluster, sale) = shop();
     cluster.insist("backup save shop.backup");
     cluster.kill(&[0, 1, 2]);
@@ -217,7 +217,7 @@ fn empty_founders_join_a_shop_that_runs_without_any_of_them() {
 }
 
 #[test]
-fn volumes_from_before_a_restore_block_the_reopening_and_do_not_come_back() {
+fn nodes_with_volumes_from_before_a_restore_block_the_reopening_and_cannot_rejoin() {
     let (mut cluster, sale) = shop();
     cluster.insist("backup save shop.backup");
     cluster.kill(&[0]);

@@ -6,7 +6,7 @@ use crate::orders::{HOME, Shop};
 use crate::support::cluster::until;
 
 #[test]
-fn a_new_price_names_the_sales_that_keep_their_own() {
+fn changing_a_product_price_lists_the_sales_that_keep_their_own_price() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
     let create = format!("sale create --product {lamp} --units 1 --opens-at +1h");
@@ -156,7 +156,7 @@ fn staff_find_an_order_correct_its_transfers_and_record_its_withdrawal() {
 }
 
 #[test]
-fn a_transfer_for_a_reinstated_order_says_how_to_pay_the_new_one() {
+fn a_transfer_to_an_order_that_was_reinstated_prints_how_to_move_it_to_the_new_order() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
     let old = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");

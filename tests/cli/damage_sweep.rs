@@ -195,7 +195,7 @@ fn fetch(cluster: &Cluster, at: usize, path: &str) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn damage_gives_no_wrong_response_stops_no_node_and_heals_by_itself() {
+fn a_damaged_node_serves_no_wrong_response_keeps_running_and_repairs_itself() {
     let range = std::env::var("DAMAGE_CASES").unwrap_or_else(|_| "0..8".to_owned());
     let (first, end) = range.split_once("..").expect("DAMAGE_CASES is FIRST..END");
     let cases: Vec<usize> = (first.parse().unwrap()..end.parse().unwrap()).collect();

@@ -244,7 +244,7 @@ fn an_unreadable_file_is_reported_as_an_input_error_not_as_a_failed_verification
 }
 
 #[test]
-fn a_draw_that_was_put_off_names_a_later_round_and_is_verified_with_a_warning() {
+fn a_postponed_draw_uses_a_later_beacon_round_and_verifies_with_a_warning() {
     let shop = DrawShop::start();
     let sale = shop.sale("beacon");
     shop.keep("entered.json", &shop.enter(&sale, 1));

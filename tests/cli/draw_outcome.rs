@@ -132,7 +132,7 @@ fn removed_units_a_second_draw_and_a_price_increase_are_reported_in_the_outcome(
 }
 
 #[test]
-fn a_sale_that_was_closed_before_its_draw_says_so_and_no_outcome_is_not_strictly_verified() {
+fn verify_reports_a_sale_closed_before_its_draw_and_strict_mode_needs_an_outcome() {
     let shop = DrawShop::start();
     let sale = shop.sale("local");
     shop.enter(&sale, 1);
@@ -212,7 +212,7 @@ fn verify_draw_lists_interventions_and_rejects_an_outcome_that_was_rolled_back()
 
 #[test]
 #[ignore = "needs PREVIOUS_BINARY, which `.ci/run --all` builds"]
-fn the_previous_release_verifies_an_outcome_with_acts() {
+fn the_previous_release_can_verify_an_outcome_that_lists_staff_interventions() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, true);
     drop.shows(1, "by a pause");

@@ -32,7 +32,7 @@ fn certify_for(days: u64, directory: &Path, chain: &str, key: &str) {
 }
 
 #[test]
-fn a_node_with_a_certificate_speaks_tls_only_and_follows_its_files() {
+fn a_node_with_a_certificate_serves_only_tls_and_reloads_it_when_its_files_change() {
     let here = tempfile::tempdir().expect("a directory");
     certify_for(13, here.path(), "node.pem", "node.key");
     std::fs::copy(here.path().join("node.pem"), here.path().join("first.pem")).expect("a copy");
@@ -117,7 +117,7 @@ fn a_node_does_not_start_with_a_certificate_that_its_peers_would_refuse() {
 }
 
 #[test]
-fn doctor_names_an_expiring_authority_a_clock_an_hour_off_and_a_foreign_node() {
+fn doctor_reports_an_expiring_certificate_clock_skew_and_a_node_of_another_cluster() {
     let mut cluster = Cluster::stopped([OWN; 3], &[]);
     let here = cluster.directory().to_owned();
     certify_nodes(&mut cluster, 13);

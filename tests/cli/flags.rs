@@ -30,7 +30,7 @@ fn a_flag_without_effect_gets_a_warning() {
 }
 
 #[test]
-fn a_flag_that_cannot_be_followed_is_a_usage_error() {
+fn advancing_the_clock_by_a_fraction_of_a_second_is_a_usage_error() {
     let shop = Shop::start();
     let printed = shop.exits(64, "clock advance 1500ms");
     assert!(printed.contains("whole seconds"), "{printed}");

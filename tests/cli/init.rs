@@ -193,7 +193,7 @@ fn secrets_are_copied_privately_and_never_printed() {
 }
 
 #[test]
-fn nothing_is_overwritten_and_a_refusal_leaves_nothing() {
+fn init_overwrites_no_file_and_leaves_nothing_behind_when_it_fails() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     std::fs::write(here.join("Caddyfile"), "pk_live_1").expect("a file");

@@ -242,7 +242,7 @@ fn the_old_log_leads_to_the_old_state_hash() {
 }
 
 #[test]
-fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on() {
+fn old_data_stays_at_level_1_until_the_upgrade_is_finalized_and_its_orders_still_work() {
     let mut shop = Shop::unpack(1);
     let node = shop.start();
     assert_eq!(shop.level(), 1);
@@ -305,7 +305,7 @@ fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on
 }
 
 #[test]
-fn the_old_backup_is_restored_at_level_1_and_goes_on() {
+fn the_old_backup_is_restored_at_level_1_and_can_be_upgraded() {
     let mut shop = Shop::unpack(1);
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     assert!(
@@ -328,7 +328,7 @@ fn the_old_backup_is_restored_at_level_1_and_goes_on() {
 }
 
 #[test]
-fn a_restore_at_level_1_withdraws_every_product() {
+fn a_restore_at_level_1_discontinues_every_product() {
     let mut shop = Shop::unpack(1);
     let node = shop.start();
     let lamp =
@@ -388,7 +388,7 @@ fn newer_features_are_unavailable_until_the_upgrade_is_finalized() {
 }
 
 #[test]
-fn old_orders_are_refunded_in_part_and_go_on_under_the_old_timers() {
+fn old_orders_can_be_partly_refunded_and_keep_their_level_1_timers() {
     const SOLD: [&str; 5] = ["paid", "shipping", "delivered", "return_requested", "confirmed"];
     const ENDED: [&str; 4] = ["expired", "payment_failed", "canceled", "returned"];
     let mut shop = Shop::unpack(1);

@@ -70,7 +70,7 @@ fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
 }
 
 #[test]
-fn the_old_directory_stays_at_level_2_until_it_is_finalized_and_its_shop_goes_on() {
+fn old_data_stays_at_level_2_until_the_upgrade_is_finalized_and_the_shop_still_works() {
     let mut shop = Shop::unpack(2);
     let node = shop.start();
     assert_eq!(shop.level(), 2);
@@ -193,7 +193,7 @@ fn finalizing_mails_nobody_and_changes_no_setting_or_price() {
 }
 
 #[test]
-fn the_old_draw_is_put_off_and_drawn_with_its_old_receipts() {
+fn the_old_draw_can_be_postponed_and_still_verifies_against_its_old_receipts() {
     let mut shop = Shop::unpack(2);
     let node = shop.start();
     shop.run("upgrade finalize");

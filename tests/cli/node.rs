@@ -101,7 +101,7 @@ fn a_wishlist_is_filled_shown_and_ordered() {
 }
 
 #[test]
-fn a_place_in_line_is_taken_shown_and_given_up() {
+fn a_customer_joins_views_and_leaves_a_waitlist() {
     let here = tempfile::tempdir().expect("a directory");
     let (node, address) = development_node(here.path());
     let url = format!("http://{address}");
@@ -167,7 +167,7 @@ fn an_outage_extends_the_payment_deadline_of_unpaid_orders() {
 }
 
 #[test]
-fn an_address_is_saved_changed_and_ordered_to() {
+fn an_address_can_be_saved_changed_and_used_for_an_order() {
     let here = tempfile::tempdir().expect("a directory");
     let (node, address) = development_node(here.path());
     let url = format!("http://{address}");

@@ -208,7 +208,7 @@ fn wishlist_orders_and_waitlist_entries_accept_address_later() {
 }
 
 #[test]
-fn a_product_has_terms_and_may_be_free() {
+fn a_product_can_be_free_and_have_a_return_policy_and_a_shipping_date() {
     let shop = Shop::start();
     let create = "product create --name Print --price 0EUR --stock 1 --no-shipping";
     let terms = |product: &Value| json!([product["returnable"], product["ships_from"]]);
@@ -222,7 +222,7 @@ fn a_product_has_terms_and_may_be_free() {
 }
 
 #[test]
-fn the_shop_has_a_url() {
+fn the_shop_url_can_be_set_and_cleared_and_doctor_asks_for_it_when_missing() {
     let shop = Shop::start();
     assert!(shop.exits(0, "doctor").contains("firstcome shop set url="));
     shop.exits(0, "shop set url=https://shop.example/");

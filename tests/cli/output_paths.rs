@@ -16,7 +16,7 @@ fn shell(here: &Path, address: &str, line: &str) -> Output {
 }
 
 #[test]
-fn an_output_path_is_followed_or_written_to_but_never_replaced() {
+fn output_goes_through_symlinks_and_pipes_without_replacing_them() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (_node, address) = development_node(here);
@@ -74,7 +74,7 @@ fn a_backup_is_read_from_a_pipe_and_one_that_is_empty_or_cut_short_is_refused() 
 }
 
 #[test]
-fn links_to_certificates_are_kept() {
+fn reissuing_a_certificate_keeps_a_symlink_to_it() {
     let here = tempfile::tempdir().expect("a directory");
     let line = "fc certs init --dir certs; fc certs issue --dir certs --node 1; mv certs/node-1.pem kept.pem; \
                 cp kept.pem old.pem; ln -s ../kept.pem certs/node-1.pem; fc certs issue --dir certs --node 1; \

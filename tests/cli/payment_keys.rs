@@ -25,7 +25,7 @@ fn serve(here: &Path, provider: &str, secret: &str, client: &str) -> Command {
 
 /// A secret key in `client_key` was served to every buyer.
 #[test]
-fn a_wrong_key_ends_the_start_without_being_shown() {
+fn a_wrong_provider_key_fails_startup_and_is_not_printed() {
     for (provider, secret, client, setting) in [
         ("stripe", "sk_test_", "sk_test_", "client_key"),
         ("stripe", "sk_live_", "rk_live_", "client_key"),

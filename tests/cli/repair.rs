@@ -66,7 +66,7 @@ fn orders_only_on_a_damaged_node() -> (Cluster, String) {
 }
 
 #[test]
-fn a_node_that_waits_for_its_repair_still_reports_that_another_was_set_back() {
+fn a_node_awaiting_repair_still_reports_that_another_nodes_data_was_rolled_back() {
     let (mut cluster, _) = orders_only_on_a_damaged_node();
     cluster.spawn(0);
     cluster.doctor_says(0, "blobs.redb is damaged");
@@ -93,7 +93,7 @@ fn a_damaged_node_is_not_repaired_from_a_majority_that_has_lost_its_orders() {
 }
 
 #[test]
-fn the_only_node_is_closed_if_its_log_archive_is_ahead() {
+fn a_single_node_closes_the_shop_if_its_log_archive_is_ahead_of_its_data() {
     let here = tempfile::tempdir().unwrap();
     let start =
         || serving(firstcome(here.path(), &[SERVE, &["--set=backup.archive_dir=a"]].concat()));
@@ -120,7 +120,7 @@ fn the_only_node_is_closed_if_its_log_archive_is_ahead() {
 }
 
 #[test]
-fn the_only_node_drops_damaged_old_entries_and_backs_up_after_the_gap_in_its_archive() {
+fn a_single_node_skips_damaged_old_entries_and_makes_a_backup_to_cover_the_archive_gap() {
     let here = tempfile::tempdir().unwrap();
     let start = |more: &str| {
         let flags: Vec<_> = more.split_whitespace().chain(["--set=backup.dir=saved"]).collect();
@@ -232,7 +232,7 @@ fn two_damaged_nodes_wait_and_the_third_can_be_recovered() {
 }
 
 #[test]
-fn nodes_whose_directories_were_all_deleted_confirm_nothing_and_still_give_a_backup() {
+fn nodes_whose_directories_were_all_deleted_refuse_writes_but_can_still_save_a_backup() {
     let (mut cluster, sale) = shop();
     (0..3).for_each(|at| delete_directory(&cluster, at));
     let buyer = cluster.customers(1).remove(0);
@@ -257,7 +257,7 @@ fn nodes_whose_directories_were_all_deleted_confirm_nothing_and_still_give_a_bac
 }
 
 #[test]
-fn without_the_setting_a_damaged_node_exits_and_doctor_recommends_it() {
+fn without_auto_repair_a_damaged_node_exits_and_doctor_recommends_enabling_it() {
     let mut cluster = Cluster::start(&[(0, &["--set=storage.repair=true"])]);
     cluster.doctor_says(0, "Set storage.repair = true on n2, n3,");
     cluster.doctor_says(0, "disk: n3 finished its last scrub at 20");

@@ -67,7 +67,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_repaired_voter_is_ready_only_with_its_vote_whatever_interrupts_it() {
+fn a_repaired_voter_is_not_ready_until_it_is_a_voter_again_even_across_interruptions() {
     let (mut cluster, _) = shop();
     cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);

@@ -142,7 +142,7 @@ fn units_that_return_after_a_restore_are_not_sold_until_the_shop_is_opened() {
 }
 
 #[test]
-fn a_clean_stop_archives_everything_and_newer_history_is_not_dropped_unasked() {
+fn a_clean_stop_archives_the_whole_log_and_discarding_newer_history_needs_accept_loss() {
     let mut shop = Shop::new();
     shop.order(&shop.lamp(), LEE);
     shop.ask("backup save base");

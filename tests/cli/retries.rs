@@ -60,7 +60,7 @@ fn a_message_is_sent_once_for_each_key() {
 }
 
 #[test]
-fn a_key_that_cannot_protect_a_retry_gets_a_warning() {
+fn an_idempotency_key_without_a_fixed_subject_gets_a_warning() {
     let shop = Shop::start();
     let create = format!("order create --product {} --address {HOME}", shop.lamp());
     let warns = |more: &str| shop.exits(0, &format!("{create}{more}")).contains("add --subject");

@@ -47,7 +47,7 @@ fn settings_are_the_same_however_their_file_was_saved() {
 }
 
 #[test]
-fn a_version_is_added_to_a_master_key_in_the_encoding_of_its_file() {
+fn adding_a_key_version_works_on_a_utf16_master_key_file() {
     let here = tempfile::tempdir().expect("a directory");
     let first = MasterKey::generate().expect("a key").to_file_text();
     save(here.path(), "master.key", &utf16(first.trim_end()));

@@ -98,7 +98,7 @@ fn survives_calls(cluster: &mut Cluster, node: &mut Started, refusal: &str) {
 }
 
 #[test]
-fn a_shop_with_an_admin_is_never_stopped() {
+fn a_shop_with_an_admin_is_not_stopped_when_the_old_cluster_contacts_it() {
     let mut cluster = grown_from_one_node();
     let mut shop = start_alone(&cluster, "master.key");
     shop.link();

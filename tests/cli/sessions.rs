@@ -167,7 +167,7 @@ fn a_server_that_is_no_member_never_gets_a_token() {
 }
 
 #[test]
-fn a_session_holds_for_every_url_of_its_login() {
+fn a_session_is_valid_for_every_url_given_at_login() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let first = StandIn::start(node(&["a1"]));
@@ -199,7 +199,7 @@ fn a_command_without_a_url_names_the_shop_of_the_last_login() {
 }
 
 #[test]
-fn a_generated_token_is_used_where_one_is_asked_for() {
+fn a_master_key_token_is_used_without_a_login_or_when_a_flag_asks_for_it() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a0"]));
@@ -295,7 +295,7 @@ fn two_processes_that_refresh_at_once_both_succeed() {
 }
 
 #[test]
-fn a_command_takes_the_tokens_that_another_process_has_kept() {
+fn a_command_picks_up_tokens_that_another_process_has_just_refreshed() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path().to_owned();
     let inner = node(&["a1"]);
@@ -315,7 +315,7 @@ fn a_command_takes_the_tokens_that_another_process_has_kept() {
 }
 
 #[test]
-fn a_session_that_has_ended_says_so_until_it_is_logged_out() {
+fn commands_report_an_ended_session_until_the_user_logs_out() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&[]));

@@ -109,7 +109,7 @@ fn issuer_with(key: &str, value: &str) -> String {
 }
 
 #[test]
-fn an_issuer_that_makes_no_sense_is_reported_with_its_key() {
+fn an_invalid_issuer_is_reported_with_the_name_of_its_setting() {
     let long = format!("\"{}\"", "x".repeat(256));
     let most = "x".repeat(255);
     let many: Vec<String> = (0..17).map(|n| issuer_with("issuer", &format!("\"{n}\""))).collect();

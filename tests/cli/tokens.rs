@@ -72,7 +72,7 @@ impl KeyServer {
 }
 
 #[test]
-fn the_rust_recipe_is_accepted() {
+fn a_token_made_with_the_rust_recipe_is_accepted() {
     let here = tempfile::tempdir().unwrap();
     recipe::keys(here.path()).unwrap();
     let shop = Shop::open(here.path(), "ES256");
@@ -116,7 +116,7 @@ fn a_node_does_not_start_with_keys_that_it_cannot_use() {
 }
 
 #[test]
-fn keys_come_from_a_url_and_outlive_its_server() {
+fn keys_fetched_from_a_url_still_work_after_a_restart_while_its_server_is_down() {
     let here = tempfile::tempdir().unwrap();
     recipe::keys(here.path()).unwrap();
     let token = recipe::token(here.path(), "alice").unwrap();

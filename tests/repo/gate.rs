@@ -43,7 +43,7 @@ fn run_gate(arguments: &str) -> Output {
 }
 
 #[test]
-fn a_failure_in_the_background_fails_the_gate_and_names_the_steps_that_are_left() {
+fn a_failed_background_step_fails_the_gate_and_the_steps_to_rerun_are_listed() {
     for (mode, left) in [("", "broken dependent independent"), ("--all", "--all broken dependent")]
     {
         let (code, text) = gate(mode);
@@ -54,7 +54,7 @@ fn a_failure_in_the_background_fails_the_gate_and_names_the_steps_that_are_left(
 }
 
 #[test]
-fn a_failed_step_without_tests_is_counted_beside_failed_tests() {
+fn a_failed_step_without_tests_is_added_to_the_count_of_failed_tests() {
     let (_, text) = gate("--all broken failing");
     assert!(text.ends_with("1 passed, 3 failed\n"), "{text}");
 }

@@ -7,7 +7,7 @@ use crate::files::{files, read};
 /// The fault build must be requested by name: no dependency and no default feature may enable it,
 /// in any manifest.
 #[test]
-fn only_the_feature_of_the_root_package_makes_a_fault_build() {
+fn only_the_fault_feature_of_the_root_package_enables_fault_injection() {
     let allowed = [
         ("Cargo.toml", "fault = [\"debug-fault\", \"firstcome-fault/armed\"]"),
         ("Cargo.toml", "debug-fault = []"),

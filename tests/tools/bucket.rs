@@ -75,7 +75,7 @@ fn fill_shop(here: &Path) {
 }
 
 #[test]
-fn backups_count_as_scheduled_while_the_bucket_does_not_answer() {
+fn doctor_does_not_report_missing_backups_while_the_bucket_is_unresponsive() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -173,11 +173,11 @@ fn lose_twenty_times(first_seed: u64, hosts: impl Fn(&World, Host) -> Vec<Host>)
 }
 
 #[test]
-fn every_paid_order_comes_back_whenever_the_only_host_is_lost() {
+fn every_paid_order_is_restored_at_whatever_moment_the_only_host_is_lost() {
     lose_twenty_times(100, |_, host| vec![host]);
 }
 
 #[test]
-fn every_paid_order_comes_back_whenever_three_hosts_are_lost_after_a_new_leader() {
+fn every_paid_order_is_restored_when_all_three_hosts_are_lost_after_a_leader_change() {
     lose_twenty_times(200, World::grow);
 }

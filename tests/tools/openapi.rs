@@ -254,7 +254,7 @@ fn a_client_generated_for_python_buys_and_mirrors_the_shop() {
 }
 
 #[test]
-fn schemathesis_finds_the_node_as_its_document_describes_it() {
+fn schemathesis_finds_no_mismatch_between_the_api_and_its_openapi_document() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     from_pypi(here, &["schemathesis==4.32.5"]);

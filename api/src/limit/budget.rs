@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_purchase_waits_a_minute_for_its_slot_and_delays_no_other_budget() {
+    async fn a_purchase_waits_up_to_a_minute_for_a_slot_and_does_not_block_admin_requests() {
         let budgets = Budgets::new(1, Arc::default());
         let held = budgets.enter(Budget::Purchase, SIGNED_IN).await.unwrap();
         let began = tokio::time::Instant::now();

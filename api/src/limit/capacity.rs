@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_follows_the_tightest_limit_on_memory() {
+    fn the_default_connection_limit_follows_the_tightest_memory_limit() {
         let root = tempfile::tempdir().unwrap();
         for (file, text, connections) in [
             ("proc/self/cgroup", "0::/system.slice/firstcome.service\n", 10_000),

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn only_trusted_proxies_are_believed() {
+    fn x_forwarded_for_is_used_only_when_it_comes_from_a_trusted_proxy() {
         let mut limits = RateLimits::default();
         let seen = |limits: &RateLimits, peer: &str, lines: &[&str]| {
             let mut headers = HeaderMap::new();

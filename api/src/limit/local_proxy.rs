@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn local_programs_browsers_and_health_checks_are_no_proxies() {
+    fn local_programs_browsers_and_health_checks_are_not_mistaken_for_proxies() {
         let proxies = LocalProxies::default();
         for lines in [
             &[HERE][..],
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn one_local_request_in_http_1_0_does_not_discredit_a_good_proxy() {
+    fn one_local_http_1_0_request_does_not_mark_later_proxied_requests_as_suspect() {
         let proxies = LocalProxies::default();
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &[HERE]), Yes);
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &["host: shop.example", FORGED]), No);
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proxy_that_sends_x_forwarded_for_causes_advice_until_it_is_trusted() {
+    fn doctor_advises_trusting_a_local_proxy_that_sends_x_forwarded_for() {
         let proxies = LocalProxies::default();
         assert_eq!(see(&proxies, &["host: shop.example", SAME_ORIGIN, FORGED]), No);
         assert!(proxies.advice(&[]).unwrap().contains("limits.trusted_proxies"));

@@ -643,7 +643,7 @@ mod tests {
     }
 
     #[test]
-    fn an_api_key_is_counted_apart_from_its_owner() {
+    fn an_api_key_is_rate_limited_separately_from_its_owner() {
         let limits = limits(Rate::new(1, HOUR));
         let key = |id| {
             let id = ApiKeyId::new(id);

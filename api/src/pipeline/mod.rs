@@ -648,7 +648,7 @@ mod tests {
 
     /// Story: a write that failed after its command was decided claimed that it had not run.
     #[test]
-    fn an_internal_error_of_a_write_is_in_doubt() {
+    fn an_internal_error_during_a_write_is_reported_as_maybe_executed() {
         let executed = |code, verb| {
             let problem = in_doubt(Problem::new(code), verb);
             let document: serde_json::Value =

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crowd_a_busy_node_and_a_far_opening_each_lengthen_the_interval() {
+    fn the_poll_interval_grows_with_connections_load_and_the_time_until_the_opening() {
         for (ahead_ms, connections, load, seconds) in [
             (-5000, 10, 0, 2),
             (20_000, 10, 0, 10),

@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn every_refusal_keeps_its_code_and_has_its_status_and_members() {
+    fn every_refusal_maps_to_its_error_code_http_status_and_problem_fields() {
         for (refusal, code, status, members) in one_of_each() {
             let problem = of_refusal(&refusal, AT);
             let json = document(&problem);
@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn every_code_is_a_refusal_of_the_domain_or_listed_here() {
+    fn every_error_code_is_either_a_domain_refusal_or_a_known_api_error() {
         // Codes of requests refused before there is a command, and of failures without an outcome.
         let ours = [
             "malformed_json",
@@ -562,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_has_a_ticket_unless_it_was_answered_early() {
+    fn a_refusal_carries_a_ticket_number_unless_it_was_made_without_a_log_entry() {
         let refusal = Refusal::AlreadyHolding { order: OrderId::new(7), pay_by: Millis::new(0) };
         let stamp = Stamp { revision: Revision::new(12), now: AT };
         let problem = Problem::refused(&refusal, stamp, false);

@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_has_the_shape_that_the_document_describes() {
+    fn a_body_is_accepted_only_if_it_matches_its_schema() {
         for body in [
             r#"{"lines":[]}"#,
             r#" {"delta" : -5, "lines": [{"quantity":1},{"quantity":2,"from":"new"}]}"#,

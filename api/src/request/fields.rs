@@ -332,7 +332,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_picture_has_an_address_that_browsers_load() {
+    fn a_picture_url_must_be_a_plain_http_or_https_url() {
         for url in ["https://shop.example/cup.jpg", "http://10.0.0.7:8080/a%20b?w=300"] {
             assert!(is_web_url(url), "{url}");
         }

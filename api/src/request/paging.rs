@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cursor_names_the_row_it_was_made_for() {
+    fn a_cursor_decodes_to_the_position_that_it_was_created_from() {
         let keys = keys();
         let list = ListName::new("orders").filter("status", Some("paid"));
         let place = Cursor::<OrderId> { ticket: Revision::new(7), id: OrderId::new(9) };

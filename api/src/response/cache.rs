@@ -121,7 +121,7 @@ mod tests {
     use crate::openapi::spec::Spec;
 
     #[test]
-    fn a_response_is_reused_for_the_same_request_revision_and_span_of_time_only() {
+    fn a_cached_response_is_reused_only_for_the_same_request_revision_and_time_window() {
         let cache = ResponseCache::new();
         let none = Query::default();
         let key =

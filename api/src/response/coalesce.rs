@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn requests_that_wait_share_a_round_that_begins_after_them() {
+    async fn waiting_requests_share_the_next_round_instead_of_the_one_already_running() {
         let shared = SharedRound::new();
         let rounds = AtomicUsize::new(0);
         let gate = Semaphore::new(0);

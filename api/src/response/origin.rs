@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn an_app_has_its_own_scheme() {
+    fn origin_patterns_accept_custom_app_schemes_such_as_capacitor() {
         for origin in
             ["capacitor://localhost", "tauri://localhost", "ionic://app.shop.example:8100"]
         {

@@ -87,7 +87,7 @@ mod tests {
 
     /// Regression test: 700 unread responses to one address blocked all pictures.
     #[test]
-    fn readers_share_a_chunk_and_nobody_waits_when_all_are_being_read() {
+    fn readers_share_cached_chunks_and_a_full_cache_serves_small_parts_without_blocking() {
         const CHUNKS_MAX: usize = BYTES_MAX / 20_000;
         let cache = PictureCache::default();
         let get = |picture: usize, offset| {

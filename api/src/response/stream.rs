@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn the_watchers_of_a_network_leave_half_of_its_connections_to_its_buyers() {
+    fn event_streams_may_use_only_half_of_the_connections_of_a_network() {
         let streams = Streams::new(100, 6);
         let enter = |id| {
             let address = at(&format!("2001:db8::{id}"));

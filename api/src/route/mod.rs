@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_direct_route_takes_its_own_paths_and_no_others() {
+    fn a_direct_route_matches_only_its_own_path_pattern() {
         let specs = specs();
         let direct: Vec<_> = specs.iter().filter(|spec| spec.is_direct).collect();
         assert!(direct.iter().any(|spec| spec.operation.name == "create_order"));
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_that_needs_a_feature_is_a_field_of_its_operation() {
+    fn every_feature_gated_field_exists_in_the_body_or_query_of_its_operation() {
         let (specs, document) = document();
         for spec in specs {
             let body = spec.body().map_or_default(|(_, schema)| (schema.name)());

@@ -139,7 +139,7 @@ async fn every_way_to_order_needs_a_code_of_that_sale() {
 }
 
 #[tokio::test]
-async fn a_use_comes_back_when_its_order_expires_or_is_canceled() {
+async fn an_access_code_can_be_used_again_after_its_order_expires_or_is_canceled() {
     let site = start().await;
     let sale = presale(&site, json!({})).await;
     let code = code_for(&site, &sale, 1).await;
@@ -212,7 +212,7 @@ async fn an_account_gets_few_guesses_however_it_sends_them() {
 }
 
 #[tokio::test]
-async fn guesses_from_a_shared_address_leave_each_neighbour_one_try() {
+async fn wrong_codes_from_a_shared_ip_address_still_leave_every_other_user_one_try() {
     let site = guarded().await;
     let sale = presale(&site, json!({})).await;
     let code = code_for(&site, &sale, 99).await;
@@ -235,7 +235,7 @@ async fn guesses_from_a_shared_address_leave_each_neighbour_one_try() {
 }
 
 #[tokio::test]
-async fn codes_wait_for_the_upgrade() {
+async fn access_codes_are_unavailable_at_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let sale = site.sale(5, 1).await;
     for ask in [make(&site, &sale, 1, 1), order(&site, 1, &sale, WRONG)] {

@@ -231,7 +231,7 @@ async fn each_account_change_revokes_the_credentials_that_the_manual_lists() {
 }
 
 #[tokio::test]
-async fn the_owner_of_an_api_key_hears_of_it_when_it_is_made_and_after_a_reset() {
+async fn an_api_key_owner_is_mailed_about_the_key_on_creation_and_after_a_password_reset() {
     let site = Site::start().await;
     let id = signed_up(&site, ANN).await["id"].take();
     manage(&site, &site.admin(), &id, &json!({ "role": "admin" })).await.is(200);

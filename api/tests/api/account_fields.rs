@@ -111,7 +111,7 @@ fn refuses(reply: &Reply, pointer: &str, code: &str, what: &str) {
 }
 
 #[tokio::test]
-async fn bodies_of_another_shape_are_refused_field_by_field() {
+async fn bodies_with_missing_unknown_or_mistyped_fields_are_refused_field_by_field() {
     let site = Site::start().await;
     let token = user(&site, "ann@example.com").await;
     for Route { method, path, body, required } in routes() {

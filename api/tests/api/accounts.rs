@@ -96,7 +96,8 @@ async fn a_code_is_never_in_a_response() {
 }
 
 #[tokio::test]
-async fn a_known_address_gets_the_same_response_and_another_mail() {
+async fn a_registered_email_address_gets_the_same_response_as_an_unknown_one_but_a_different_mail()
+{
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let body = |email| json!({ "email": email });
@@ -157,7 +158,7 @@ async fn sign_up_is_refused_with_every_wrong_field_at_once() {
 }
 
 #[tokio::test]
-async fn a_sign_up_can_be_repeated_with_its_key_and_not_without() {
+async fn a_repeated_sign_up_is_replayed_with_its_idempotency_key_and_refused_without_it() {
     let site = Site::start().await;
     let token = verified(&site, "a@example.com").await;
     let mut body = sign_up_body("a@example.com", &token);
@@ -224,7 +225,7 @@ async fn wrong_passwords_are_throttled_and_a_reset_ends_that() {
 }
 
 #[tokio::test]
-async fn a_refresh_token_renews_once_and_ends_the_session_when_it_is_copied() {
+async fn a_refresh_token_has_one_successor_and_reusing_an_old_token_revokes_the_session() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let first = logged_in(&site, "a@example.com").await;
@@ -340,7 +341,7 @@ async fn blocking_a_user_revokes_all_their_sessions_even_after_unblocking() {
 }
 
 #[tokio::test]
-async fn a_role_counts_from_the_next_request_on() {
+async fn a_role_change_takes_effect_on_the_next_request() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;
@@ -470,7 +471,7 @@ async fn keys_named(site: &Site, name: &str) -> Vec<(u64, String)> {
 
 /// Sessions, codes and addresses from before go on while their keys are replaced.
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_notices_that_a_key_of_the_cluster_is_replaced() {
+async fn sessions_codes_and_accounts_keep_working_while_cluster_keys_are_rotated() {
     let site = Site::start().await;
     let user = signed_up(&site, "a@example.com").await;
     let old = logged_in(&site, "a@example.com").await;
@@ -572,7 +573,7 @@ async fn requests_about_members_are_in_the_audit_log() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn in_production_a_token_of_the_master_key_makes_the_first_admin_and_nothing_else() {
+async fn in_production_a_master_key_token_can_only_create_the_first_admin() {
     let site = Site::start_with(ApiOptions { production: true, ..ApiOptions::default() }).await;
     for token in [site.customer(1), site.operator(), site.admin()] {
         let refused = site.get("/v1/orders").token(&token).send().await;

@@ -283,7 +283,7 @@ async fn a_patch_changes_only_the_given_fields_and_null_removes_optional_ones() 
 }
 
 #[tokio::test]
-async fn a_change_for_another_version_is_refused() {
+async fn a_change_with_a_stale_if_match_version_is_refused() {
     let site = Site::start().await;
     let address = saved(&site, 1, "Kim").await;
     let change = |tag: &str, name: &str| {
@@ -302,7 +302,7 @@ async fn a_change_for_another_version_is_refused() {
 
 /// Without If-Match nobody's change is lost, and nobody is refused for somebody else's.
 #[tokio::test(flavor = "multi_thread")]
-async fn changes_of_different_fields_at_once_all_count() {
+async fn concurrent_patches_of_different_fields_are_all_applied() {
     let site = Site::start().await;
     let address = saved(&site, 1, "Kim").await;
     for round in 0..10 {
@@ -357,7 +357,7 @@ async fn a_race_for_the_default_has_one_winner() {
 }
 
 #[tokio::test]
-async fn a_repeat_with_its_key_gets_the_first_answer() {
+async fn a_retry_with_the_same_idempotency_key_replays_the_first_response() {
     let site = Site::start().await;
     let first = post(&site, 1, &whole()).key("k").send().await;
     let address = first.is(201);

@@ -234,7 +234,7 @@ async fn a_key_cannot_redirect_reset_links() {
 }
 
 #[tokio::test]
-async fn a_key_that_only_issues_tokens_reads_as_a_visitor() {
+async fn a_key_that_can_only_issue_tokens_sees_only_public_data() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let draft = site.product_of("Secret", 5, &json!({ "draft": true })).await;

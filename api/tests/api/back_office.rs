@@ -124,7 +124,7 @@ async fn an_order_is_found_by_its_number_and_by_its_customers_email() {
 }
 
 #[tokio::test]
-async fn the_export_can_be_summed_and_labels_leave_refunded_units_out() {
+async fn the_order_export_adds_up_and_the_label_export_omits_refunded_units() {
     let site = Site::start().await;
     let lamps = sale_at(&site, "Lamp", 1250).await;
     let cups = sale_at(&site, "Cup", 300).await;
@@ -167,7 +167,7 @@ async fn the_export_can_be_summed_and_labels_leave_refunded_units_out() {
 }
 
 #[tokio::test]
-async fn a_file_ships_by_number_and_corrects_a_tracking_number() {
+async fn a_shipment_import_finds_orders_by_number_and_can_correct_a_tracking_number() {
     let site = Site::start().await;
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1250).await, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;
@@ -199,7 +199,7 @@ async fn a_file_ships_by_number_and_corrects_a_tracking_number() {
 }
 
 #[tokio::test]
-async fn an_order_over_two_sales_counts_for_each_with_its_share() {
+async fn an_order_that_spans_two_sales_is_split_between_their_totals() {
     let site = Site::start().await;
     let lamps = sale_at(&site, "Lamp", 1000).await;
     let cups = sale_at(&site, "Cup", 500).await;
@@ -221,7 +221,7 @@ async fn an_order_over_two_sales_counts_for_each_with_its_share() {
 }
 
 #[tokio::test]
-async fn totals_count_more_orders_than_one_read_takes() {
+async fn sale_totals_include_orders_beyond_the_first_page_of_a_scan() {
     let site = Site::start().await;
     let sale = site.sale(201, 1).await;
     let mut orders = Vec::new();

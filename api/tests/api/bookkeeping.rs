@@ -54,7 +54,7 @@ async fn each_part_payment_surplus_and_refund_emits_one_event() {
 }
 
 #[tokio::test]
-async fn an_incremental_export_has_a_backdated_transfer_once() {
+async fn an_incremental_export_contains_a_backdated_transfer_exactly_once() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -113,7 +113,7 @@ async fn a_late_report_of_a_delivery_starts_the_return_window_again() {
 }
 
 #[tokio::test]
-async fn a_warehouse_finds_a_product_by_its_sku_and_what_is_on_the_shelf() {
+async fn a_product_is_found_by_its_exact_sku_and_shows_its_stock_on_hand() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "sku": "L-1" })).await;

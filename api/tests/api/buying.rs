@@ -174,7 +174,7 @@ async fn an_unpaid_order_can_be_canceled_once() {
 }
 
 #[tokio::test]
-async fn another_total_than_the_expected_one_is_refused() {
+async fn an_order_is_refused_if_its_total_differs_from_the_expected_total() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let lines = json!([{ "sale_id": sale["id"], "quantity": 1 }]);
@@ -220,7 +220,7 @@ async fn only_the_owner_sees_the_address() {
 }
 
 #[tokio::test]
-async fn disclosure_hides_stock_from_customers_only() {
+async fn bucketed_disclosure_hides_the_stock_count_from_customers_but_not_from_staff() {
     let site = Site::start().await;
     let product = site.product("T-shirt", 40).await;
     let sale = site.sale_of(&product, json!({ "units": 20, "disclosure": "bucketed" })).await;

@@ -160,7 +160,7 @@ async fn an_upgrade_keeps_the_tax_of_old_orders_and_revenue_counts_from_the_upgr
 }
 
 #[tokio::test]
-async fn the_books_show_the_tax_of_refunds_and_of_exports() {
+async fn orders_and_their_export_show_refunded_tax_and_the_tax_rate_of_the_shipping_country() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "price": won(11_900) })).await;
@@ -200,7 +200,7 @@ async fn the_books_show_the_tax_of_refunds_and_of_exports() {
 }
 
 #[tokio::test]
-async fn staff_sort_variants_and_their_sales_follow() {
+async fn reordering_the_variants_of_a_product_also_reorders_them_in_its_sale() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, HOUR_MS).await;

@@ -130,7 +130,7 @@ fn other_than(code: &str) -> &'static str {
 }
 
 #[tokio::test]
-async fn a_code_is_for_one_account_with_its_present_address_and_password() {
+async fn an_email_change_code_is_bound_to_the_account_its_current_address_and_its_password() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let other = user(&site, "other@example.com").await;
@@ -153,7 +153,7 @@ async fn a_code_is_for_one_account_with_its_present_address_and_password() {
 }
 
 #[tokio::test]
-async fn a_code_ends_with_five_wrong_tries_a_sign_up_or_ten_minutes() {
+async fn a_code_is_invalid_after_five_wrong_tries_a_sign_up_with_its_address_or_ten_minutes() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let guessed = requested(&site, &tokens, NEW).await;
@@ -214,7 +214,7 @@ async fn an_email_change_completes_during_a_key_rotation() {
 }
 
 #[tokio::test]
-async fn the_address_stays_until_the_upgrade_is_finalized() {
+async fn changing_the_email_address_is_unavailable_at_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let tokens = user(&site, OLD).await;
     request_with(&site, &tokens, NEW, PASSWORD).await.is_problem(409, "feature_unavailable");

@@ -326,7 +326,7 @@ async fn no_text_about_a_buyer_outlives_their_erasure() {
 }
 
 #[tokio::test]
-async fn texts_from_level_6_are_still_compared_and_are_cleared_by_an_erasure() {
+async fn references_stored_at_level_6_still_detect_duplicates_and_are_cleared_by_an_erasure() {
     let shop = Shop::at(Level::SIXTH).await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -163,7 +163,7 @@ async fn a_full_node_closes_connections_that_read_nothing() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_short_of_connections_sends_pollers_away_for_longer_and_longer() {
+async fn a_node_that_is_low_on_connections_disconnects_pollers_with_growing_retry_delays() {
     let site = Site::start_with(ApiOptions { max_connections: 20, ..ApiOptions::default() }).await;
     let sale = site.sale(1, 1).await;
     let path = format!("/v1/sales/{}/line?consistency=local", sale["id"].as_str().unwrap());

@@ -127,7 +127,7 @@ async fn unsupported_truncated_and_oversized_images_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_picture_that_nothing_shows_can_be_removed() {
+async fn a_picture_can_be_deleted_only_if_it_is_not_in_use() {
     let site = Site::start().await;
     let mut ids = Vec::new();
     for seed in 0..3 {

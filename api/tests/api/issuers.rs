@@ -88,7 +88,7 @@ async fn staff_order(site: &Site, order: &Value, by: &str) -> Value {
 }
 
 #[tokio::test]
-async fn staff_find_the_orders_of_a_shops_own_user_by_the_name_they_have_there() {
+async fn staff_find_the_orders_of_an_external_user_by_their_token_subject() {
     let site = site().await;
     let sale = site.sale(9, 1).await;
     let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
@@ -127,7 +127,7 @@ async fn staff_find_the_orders_of_a_shops_own_user_by_the_name_they_have_there()
 }
 
 #[tokio::test]
-async fn a_refused_order_leaves_no_row_of_its_customer() {
+async fn a_refused_order_creates_no_user_record_for_an_external_customer() {
     let site = site().await;
     let sale = site.sale(1, 1).await;
     let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
@@ -274,7 +274,7 @@ async fn a_refused_token_says_what_is_wrong() {
 }
 
 #[tokio::test]
-async fn tokens_of_the_cluster_itself_go_on_working() {
+async fn the_clusters_own_tokens_still_work_when_an_external_issuer_is_configured() {
     let site = site().await;
     site.get("/v1/cluster").token(&site.operator()).send().await.is(200);
     site.get("/v1/orders").token(&site.customer(7)).send().await.is(200);

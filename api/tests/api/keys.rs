@@ -89,7 +89,7 @@ async fn wrong_master_key_refuses_join() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_version_is_used_only_once_it_is_active() {
+async fn a_new_master_key_version_is_used_only_after_it_is_activated() {
     let site = started(&[ONE]).await;
     let product = shipped_product(&site).await;
     let order = shipped_order(&site, 1, "a", &product).await;

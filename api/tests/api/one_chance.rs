@@ -140,7 +140,7 @@ async fn four_spellings_of_a_mailbox_buy_one_unit_where_the_sale_or_the_setting_
 }
 
 #[tokio::test]
-async fn a_purchase_outlasts_the_erasure_of_its_buyer() {
+async fn a_purchase_still_counts_against_the_mailbox_limit_after_its_buyer_is_erased() {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "ann@example.com").await;
@@ -174,7 +174,7 @@ async fn usage_stays_with_the_original_mailbox_after_an_email_change_until_cance
 }
 
 #[tokio::test]
-async fn a_mailbox_enters_a_draw_once_whatever_becomes_of_its_account() {
+async fn a_mailbox_gets_one_draw_entry_even_if_its_account_changes_address_or_is_erased() {
     let site = start_at(Level::KNOWN).await;
     let sale = draw(&site, "mailbox").await;
     let ann = account(&site, "ann@example.com").await;

@@ -73,7 +73,7 @@ async fn an_order_is_placed_found_and_shipped_with_pasted_values() {
 }
 
 #[tokio::test]
-async fn a_blank_in_a_patch_removes_what_null_removes_and_types_stay_strict() {
+async fn a_blank_string_in_a_patch_clears_an_optional_text_field_but_is_refused_for_others() {
     let site = Site::start().await;
     let buyer = site.customer(1);
     let mut home = address();

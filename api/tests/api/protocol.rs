@@ -67,7 +67,7 @@ async fn min_revision_is_served_if_reached_and_otherwise_returns_503() {
 }
 
 #[tokio::test]
-async fn language_changes_words_but_no_code() {
+async fn accept_language_changes_the_error_text_but_not_the_error_code() {
     let site = Site::start().await;
     let korean = site.get("/nothing").header("accept-language", "ko-KR, en;q=0.5").send().await;
     let json = korean.is_problem(404, "not_found");
@@ -166,7 +166,7 @@ async fn documents_are_served_from_the_binary() {
 }
 
 #[tokio::test]
-async fn the_type_of_a_problem_leads_to_its_paragraph() {
+async fn the_type_url_of_a_problem_links_to_its_section_of_the_manual() {
     let site = Site::start().await;
     let problem = site.get("/v1/orders").send().await.is_problem(401, "token_missing");
     let (page, anchor) = problem["type"].as_str().unwrap().split_once('#').unwrap();
@@ -441,7 +441,7 @@ async fn scripts_of_listed_sites_may_use_the_api() {
 }
 
 #[tokio::test]
-async fn an_app_may_send_the_headers_of_tracing_libraries_and_doctor_names_useless_origins() {
+async fn cors_allows_tracing_headers_and_doctor_reports_origins_that_can_never_match() {
     let cors =
         "capacitor://localhost, https://*.shop.example, https://shop.example:443".parse().unwrap();
     let site = Site::start_with(ApiOptions { cors, ..ApiOptions::default() }).await;
@@ -470,7 +470,7 @@ async fn a_response_that_may_be_cached_varies_by_the_headers_that_change_it() {
 }
 
 #[tokio::test]
-async fn the_document_describes_refusals_headers_and_streams() {
+async fn the_openapi_document_describes_errors_response_headers_and_event_streams() {
     let site = Site::start().await;
     let document = site.get("/openapi.json").send().await.is(200);
     let schemas = &document["components"]["schemas"];

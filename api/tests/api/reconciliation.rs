@@ -131,7 +131,7 @@ async fn finds_each_class(level: Level) {
 }
 
 #[tokio::test]
-async fn days_are_reconciled_by_themselves_an_hour_after_their_end() {
+async fn each_day_is_reconciled_automatically_an_hour_after_it_ends() {
     let stripe = Provider::stripe().await;
     let (site, day) = morning(Providers::new(&stripe.options()).unwrap()).await;
     stripe.follow_clock(&site);

@@ -109,7 +109,7 @@ async fn a_mandatory_second_factor_blocks_new_staff_sessions_until_it_is_set_up(
 }
 
 #[tokio::test]
-async fn in_production_the_master_key_resets_only_the_only_admin() {
+async fn in_production_the_master_key_can_reset_a_second_factor_only_for_the_sole_admin() {
     let site = Site::start_with(ApiOptions { production: true, ..ApiOptions::default() }).await;
     let root = admin(&site).await;
     set_up(&site, access(&root)).await;

@@ -66,7 +66,7 @@ async fn set_password(site: &Site, tokens: &Value, mut body: Value) -> Reply {
 }
 
 #[tokio::test]
-async fn a_code_makes_one_account_and_opens_one_session() {
+async fn a_sign_in_code_creates_one_account_and_opens_one_session() {
     let site = Site::start_with(options()).await;
     patch(&site, "shop", &json!({ "pages": { "terms": "Be nice." } })).await;
     let terms = site.get("/v1/shop").send().await.is(200)["terms_version"].take();
@@ -135,7 +135,7 @@ async fn a_code_is_bound_to_one_address_and_expires_after_ten_minutes_or_five_wr
 }
 
 #[tokio::test]
-async fn staff_and_blocked_customers_get_the_same_answer_and_no_session() {
+async fn staff_and_blocked_customers_cannot_sign_in_with_a_mailed_code() {
     let site = Site::start_with(options()).await;
     let root = admin(&site).await;
     let told = mail(&site, ROOT).await;
@@ -224,7 +224,7 @@ async fn code_login_is_off_after_an_upgrade_until_staff_enable_it() {
 }
 
 #[tokio::test]
-async fn one_ip_address_has_a_limit_of_its_own_for_each_route() {
+async fn code_requests_and_code_logins_have_separate_per_ip_rate_limits() {
     let hourly = |count| Some(Rate::new(count, Duration::from_hours(1)));
     let limits = RateLimits {
         loopback: true,

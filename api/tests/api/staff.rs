@@ -57,7 +57,7 @@ async fn delete_discontinues_and_hides_from_lists() {
 }
 
 #[tokio::test]
-async fn units_are_never_taken_below_held_and_sold() {
+async fn a_stock_adjustment_cannot_remove_held_or_sold_units() {
     let site = Site::start().await;
     let sale = site.sale(3, 3).await;
     site.order(1, "k", &sale, 2).send().await.is(201);
@@ -277,7 +277,7 @@ async fn creating_twice_with_one_key_creates_once() {
 }
 
 #[tokio::test]
-async fn unpaid_orders_get_more_time() {
+async fn staff_can_extend_the_payment_deadline_of_an_order_or_a_whole_sale() {
     let site = Site::start().await;
     let sale = site.sale(5, 1).await;
     let first = site.order(1, "a", &sale, 1).send().await.is(201);

@@ -151,7 +151,7 @@ async fn a_payment_that_cannot_be_prepared_is_prepared_again() {
 }
 
 #[tokio::test]
-async fn money_set_aside_is_released_when_the_order_ends_or_its_buyer_changes_their_mind() {
+async fn an_authorization_is_voided_when_the_order_is_canceled_or_the_buyer_switches_provider() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         let order = order(&site).await;
@@ -206,7 +206,7 @@ async fn callbacks_of_stripe_are_signed() {
 }
 
 #[tokio::test]
-async fn currencies_that_stripe_counts_in_other_units_are_refused() {
+async fn currencies_with_different_minor_units_at_stripe_are_refused() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         let more = json!({ "price": { "amount": 1_500, "currency": "ISK" } });

@@ -65,7 +65,7 @@ async fn an_entry_is_promoted_to_an_order_when_a_unit_is_released() {
 }
 
 #[tokio::test]
-async fn customers_see_and_leave_only_their_own_places() {
+async fn customers_can_see_and_leave_only_their_own_waitlist_entries() {
     let site = Site::start().await;
     let body = json!({ "waitlist": true });
     let cup = site.product_of("Cup", 0, &body).await;
@@ -91,7 +91,7 @@ async fn customers_see_and_leave_only_their_own_places() {
 }
 
 #[tokio::test]
-async fn a_place_keeps_the_address_for_its_order() {
+async fn a_waitlist_entry_passes_its_address_on_to_its_order() {
     let site = Site::start().await;
     let body = json!({ "waitlist": true, "no_shipping": false });
     let cup = site.product_of("Cup", 0, &body).await;

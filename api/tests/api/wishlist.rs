@@ -229,7 +229,7 @@ async fn the_wishlist_omits_the_stock_count_of_a_sale_that_hides_it() {
 }
 
 #[tokio::test]
-async fn the_whole_list_is_ordered_once() {
+async fn a_retried_wishlist_order_creates_only_one_order() {
     let site = Site::start().await;
     let cup = site.product("Cup", 5).await;
     let sale = site.sale(2, 2).await;
@@ -302,7 +302,7 @@ async fn the_list_is_ordered_whole_or_not_at_all() {
 }
 
 #[tokio::test]
-async fn an_order_of_the_list_goes_to_its_address() {
+async fn a_wishlist_order_is_shipped_to_the_given_address() {
     let site = Site::start().await;
     let price = json!({ "amount": 100, "currency": "KRW" });
     let body = json!({ "name": "Cup", "price": price, "stock": 3 });

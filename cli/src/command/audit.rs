@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_is_verified_and_each_change_of_it_is_found() {
+    fn audit_log_verification_detects_any_altered_or_missing_entry() {
         assert_eq!(judged(&log(4)), (4, None));
         assert_eq!(judged(&[]), (0, None));
         for (member, value) in [

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_amount_takes_the_decimals_of_the_currency_that_it_gets() {
+    fn an_amount_without_a_currency_is_parsed_in_the_default_currency() {
         let amount = |text: &str, currency| {
             text.parse::<Price>().ok()?.or_in(currency).ok().map(|money| money.amount)
         };

@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replacing_a_file_removes_what_a_killed_command_left_of_it() {
+    fn replacing_a_file_removes_its_temporary_copy_left_by_a_killed_command() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("unit");
         let other = dir.path().join("unit2");

@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_unit_keeps_what_an_operator_has_added_but_not_the_old_program() {
+    fn a_regenerated_systemd_unit_keeps_the_operators_bind_paths_but_not_the_old_binary_path() {
         let new = text(
             "/usr/local/bin/firstcome",
             Path::new("/etc/firstcome/cluster.toml"),

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shop_is_at_the_root_of_a_host_and_encrypted_unless_it_is_local() {
+    fn a_shop_url_must_have_no_path_and_use_https_unless_it_is_local() {
         for (typed, url) in [
             ("Shop.Example", "https://shop.example"),
             ("https://shop.example:443/", "https://shop.example"),

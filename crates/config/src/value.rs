@@ -102,7 +102,7 @@ mod tests {
     /// Story: control characters were escaped as in Rust, which TOML cannot read. Found by the
     /// fuzz target `cluster_toml`.
     #[test]
-    fn quoted_text_is_toml() {
+    fn quoted_text_round_trips_through_a_toml_parser() {
         for text in ["", "n1", "a \"b\" \\ c", "\u{1}\t\n\u{7f}\u{85}\u{200b}", "\u{d55c}"] {
             let line = format!("x = {}", quote(text));
             let table: toml::Table = line.parse().expect(&line);

@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shop_answers_in_one_of_its_languages_and_in_the_readers_region() {
+    fn negotiation_picks_an_offered_language_and_the_closest_regional_variant() {
         for (tags, sent, expected) in [
             ("", "de", "en"),
             ("", "de, ko;q=0.1", "ko"),
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn language_follows_weight_then_order() {
+    fn the_language_is_chosen_by_q_value_and_then_by_header_order() {
         for (sent, expected) in [
             ("ko", Some("ko")),
             ("KO-kr,ko;q=0.9,en;q=0.8", Some("ko")),

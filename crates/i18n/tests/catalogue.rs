@@ -76,7 +76,7 @@ fn every_language_has_every_text() {
 }
 
 #[test]
-fn code_and_catalogue_name_the_same_texts() {
+fn the_catalogue_has_exactly_the_message_ids_that_the_code_uses() {
     let english = messages(Locale::ENGLISH);
     let code = code();
     let calls = code.split("text!(").skip(1).filter_map(|call| call.split('"').nth(1));

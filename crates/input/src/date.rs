@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_one_day_is_refused_with_its_cause() {
+    fn an_invalid_or_ambiguous_date_is_refused_with_the_reason() {
         for (text, cause) in [
             ("01/02/2027", "2027-02-01 or 2027-01-02"),
             ("27.03.01", "four digits"),

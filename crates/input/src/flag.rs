@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_mean_either_is_refused() {
+    fn text_that_is_not_clearly_yes_or_no_is_refused() {
         assert_eq!(read("X"), Err(FlagError::Cross));
         assert!(is_circle(" O") && !is_circle("0"));
         for text in ["", "2", "-1", "-", "1개", "maybe", "yes no"] {

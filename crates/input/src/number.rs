@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_count_is_refused_with_its_cause() {
+    fn an_invalid_count_is_refused_with_the_reason() {
         for (text, cause) in [
             ("1.000", "as 1000 or as 1;"),
             ("1.250", "as 1250 or as 1.25;"),

@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_dialled_is_refused_with_its_cause() {
+    fn an_invalid_phone_number_is_refused_with_the_reason() {
         for (error, texts) in [
             (PhoneError::TooShort, &["", "--------", "+1-2-3-4", "( ) . - 1", "1234567"][..]),
             (PhoneError::TooLong, &["010-1234-5678 010-9876-5432"]),
@@ -145,7 +145,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn a_stored_number_is_read_as_itself(typed in "\\+?[0-9]{2}[0-9 ().-]{4,22}(x[0-9]{1,3})?") {
+        fn normalizing_a_phone_number_is_idempotent(typed in "\\+?[0-9]{2}[0-9 ().-]{4,22}(x[0-9]{1,3})?") {
             if let Ok(stored) = read(&typed) {
                 prop_assert_eq!(read(&stored), Ok(stored));
             }

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_one_key_is_refused_with_its_cause() {
+    fn text_that_is_not_exactly_one_key_is_refused_with_the_reason() {
         for (text, cause) in [
             (" \r\n\n", SecretError::Empty),
             ("sk_Z1\rsk_Z2", SecretError::SeveralLines),

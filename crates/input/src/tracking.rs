@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wrappers_are_removed_and_real_numbers_stay() {
+    fn spreadsheet_formatting_is_stripped_and_real_tracking_numbers_are_unchanged() {
         for (cell, number) in [
             ("=\"0045001234\"", "0045001234"),
             ("'0045001234", "0045001234"),
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_spreadsheet_destroyed_is_refused() {
+    fn tracking_numbers_mangled_by_a_spreadsheet_are_refused() {
         let long = "1".repeat(65);
         for (code, cells) in [
             ("shortened", &["4.5E+09", "4,50012e+9", "4.5E9", "5E+09", "'4.5E+09", "45E+08"][..]),

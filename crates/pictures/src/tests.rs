@@ -102,7 +102,7 @@ fn colours_of_a_wide_profile_are_converted() {
 
 /// Story: Chromium showed the original on its side, above its upright thumbnail.
 #[test]
-fn a_turned_webp_gets_a_large_size_however_small_it_is() {
+fn a_rotated_webp_gets_an_upright_large_version_however_small_it_is() {
     let mut file = Vec::new();
     let mut encoder = WebPEncoder::new_lossless(&mut file);
     encoder.set_exif_metadata(QUARTER_TURN.into()).unwrap();
@@ -168,7 +168,7 @@ fn transparency_is_kept_and_hidden_colours_do_not_show() {
 }
 
 #[test]
-fn a_tiny_file_needs_no_size_and_a_thin_one_keeps_a_pixel() {
+fn a_tiny_picture_is_not_resized_and_a_thin_one_stays_at_least_one_pixel_high() {
     assert_eq!(make_sizes(&jpeg(&halves(40, 30, RED, BLUE), |_| ())).unwrap(), []);
     let sizes = make_sizes(&jpeg(&halves(9000, 1, RED, BLUE), |_| ())).unwrap();
     assert_eq!((sizes[0].width, sizes[0].height), (320, 1));
@@ -229,7 +229,7 @@ fn the_memory_limit_accounts_for_each_kind_of_jpeg_encoding() {
 
 /// Regression test: a PNG of 30 000 000 by 1 pixels had 29 kB, and took 642 MB to decode.
 #[test]
-fn a_png_is_refused_by_its_header_if_it_is_too_long_or_too_deep() {
+fn a_png_is_refused_from_its_header_if_its_dimensions_or_memory_use_are_too_large() {
     let refusal = |width, height, depth| {
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, width, height);
@@ -249,7 +249,7 @@ fn a_png_is_refused_by_its_header_if_it_is_too_long_or_too_deep() {
 
 /// Regression test: a picture above 32 megapixels was its own thumbnail.
 #[test]
-fn a_photo_of_48_megapixels_gets_its_sizes() {
+fn a_48_megapixel_photo_gets_a_thumbnail() {
     let mut file = Vec::new();
     let grey = vec![90; 8000 * 6000];
     jpeg_encoder::Encoder::new(&mut file, 80)
@@ -261,7 +261,7 @@ fn a_photo_of_48_megapixels_gets_its_sizes() {
 }
 
 #[test]
-fn a_small_file_with_very_many_pixels_gets_a_large_size() {
+fn a_small_file_with_very_many_pixels_is_still_scaled_down() {
     let mut file = Vec::new();
     image::GrayImage::new(4000, 3000).write_with_encoder(PngEncoder::new(&mut file)).unwrap();
     assert!(file.len() < TARGETS[0].bytes);

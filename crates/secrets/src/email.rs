@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn every_spelling_of_an_address_becomes_one() {
+    fn every_spelling_of_an_address_normalizes_to_the_same_form() {
         for (typed, address) in [
             ("ann@example.com", "ann@example.com"),
             (" Ann.Lee+Sale@EXAMPLE.Com\t\r\n", "ann.lee+sale@example.com"),
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_address_is_refused() {
+    fn invalid_addresses_are_refused() {
         for empty in ["", " ", "\t\n"] {
             assert_eq!(refused(empty), "required");
         }
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_are_those_of_the_normalised_form() {
+    fn length_limits_apply_to_the_normalised_address() {
         let local = "l".repeat(LOCAL_BYTES_MAX);
         assert_eq!(parsed(&format!("{local}@b.c")), format!("{local}@b.c"));
         assert_eq!(refused(&format!("{local}l@b.c")), "too_long");
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn staff_see_a_mask_and_logs_see_nothing() {
+    fn an_address_is_masked_for_staff_and_redacted_in_debug_output() {
         for (typed, mask) in [
             ("hong@example.com", "h***@e***.com"),
             ("a@b", "a***@b***"),
@@ -317,7 +317,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_normalised_address_is_its_own_normal_form(
+        fn normalising_an_address_is_idempotent(
             typed in "\\PC{1,12}[@\u{ff20}][a-zA-Z0-9.\u{ac00}-\u{ac10}\u{c0}-\u{ff}-]{1,12}"
         ) {
             if let Ok(address) = EmailAddress::parse(&typed) {

@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn sessions_are_kept_by_node_and_for_their_owner_only() {
+    fn sessions_are_stored_per_node_in_a_file_that_only_its_owner_can_read() {
         let dir = tempfile::tempdir().unwrap();
         let file = file_in(&dir);
         assert_eq!(kept(&file, HERE), None);

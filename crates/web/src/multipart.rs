@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn files_that_are_too_large_do_not_cost_the_rest_of_the_form() {
+    async fn oversized_files_are_dropped_and_the_rest_of_the_form_is_still_parsed() {
         let part = |name: &str, file_name: Option<&str>, content: Option<&'static str>| Part {
             name: name.to_owned(),
             file_name: file_name.map(str::to_owned),

@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_directory_is_read_from_the_last_line() {
+    fn the_run_directory_is_parsed_from_the_last_line_of_output() {
         let said = "witness true\nverdict: unknown (store/a-b (1))\n";
         assert_eq!(directory(said), Some(PathBuf::from("store/a-b (1)")));
         assert_eq!(directory("jepsen: no binary\n"), None);

@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn only_cells_that_need_the_fault_build_get_it() {
+    fn only_matrix_cells_that_need_the_fault_injection_binary_are_given_it() {
         let grid = Grid {
             workloads: vec!["flash_sale".into(), "conservation".into()],
             nemeses: vec!["kill".into(), "power".into()],

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn the_earlier_run_loses_its_data_and_keeps_its_history() {
+    fn resuming_moves_the_data_out_of_the_earlier_run_but_leaves_its_history() {
         let old = tempfile::tempdir().unwrap();
         let new = tempfile::tempdir().unwrap();
         fs::create_dir_all(old.path().join("data/n1")).unwrap();

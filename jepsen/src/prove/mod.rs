@@ -459,7 +459,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_failed_assertion_of_the_test_counts() {
+    fn a_bug_counts_as_caught_only_if_an_assertion_of_the_named_test_fails() {
         let failed = "test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured";
         let own = judge(NAME, &said(failed, "crates/domain/tests/rules/properties.rs:30:52"));
         let announce = "crates/domain/tests/rules/properties.rs:30:52: assertion failed: replayed";

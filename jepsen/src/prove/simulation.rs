@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_simulation_nothing_is_proved() {
+    fn a_missing_simulator_binary_is_reported_as_not_run() {
         let outcome = prove(Path::new("/nowhere/sim"), "no_receipt", "once");
         assert!(matches!(&outcome, Outcome::NotRun(why) if why.contains("--sim")), "{outcome:?}");
     }

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_classified_by_the_table() {
+    fn responses_are_classified_by_status_error_code_and_executed_flag() {
         let at = [("x-revision", "7")];
         let replayed = [("x-revision", "7"), ("idempotency-replayed", "true")];
         let code = |code: &str, executed: &str| json!({"code": code, "executed": executed});

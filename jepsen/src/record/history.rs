@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn an_operation_without_an_answer_is_info() {
+    fn an_operation_without_a_response_is_recorded_as_indeterminate() {
         let text = format!("{HEADER}\n{}", r#"{"i":1,"t":1,"p":1,"type":"invoke","f":"stock"}"#);
         let history = read(text.as_bytes()).unwrap();
         assert!(matches!(history.attempts[0].end, End::Info { .. }));

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_is_found_and_has_the_time_of_the_line_before() {
+    fn a_panic_in_a_log_is_found_and_gets_the_timestamp_of_the_previous_line() {
         let dir = tempfile::tempdir().unwrap();
         let log = concat!(
             "{\"level\":\"info\",\"msg\":\"serving\",\"ts\":\"1970-01-01T00:00:02.500Z\"}\n",

@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn every_checker_has_a_meaning_and_a_unit() {
+    fn every_checker_has_a_description_and_a_unit_for_the_report() {
         for checker in crate::judge::check::CHECKERS {
             assert!(!meaning(checker.name).is_empty() && !unit(checker.name).is_empty());
         }

@@ -59,7 +59,7 @@ fn a_history_with_a_line_missing_fails_the_harness() {
 }
 
 #[test]
-fn a_nemesis_that_did_nothing_leaves_the_run_unknown() {
+fn a_nemesis_that_had_no_effect_makes_the_verdict_unknown() {
     let place = recorded("invalid/coverage/kills_that_hit_nobody");
     let judgement = judge(&Evidence::read(&place).unwrap());
     assert_eq!(judgement.verdict, Verdict::Unknown, "{judgement:?}");
@@ -98,7 +98,7 @@ fn the_wgl_checker_skips_a_history_in_which_holds_expire_without_a_request() {
 }
 
 #[test]
-fn a_report_names_the_verdict_and_the_first_error_without_the_network() {
+fn the_html_report_is_self_contained_and_shows_the_verdict_and_the_first_error() {
     let dir = copied("invalid/wgl/one_unit_to_two_customers", |history| history);
     let output = jepsen(&["check", &dir.path().to_string_lossy()]);
     assert_eq!(output.status.code(), Some(1), "{}", said(&output));

@@ -34,7 +34,7 @@ fn valid_histories_stay_valid() {
 }
 
 #[test]
-fn every_checker_rejects_a_history() {
+fn every_checker_rejects_its_recorded_invalid_histories() {
     for checker in CHECKERS {
         let name = checker.name;
         let expected = if name == "coverage" { Verdict::Unknown } else { Verdict::False };
@@ -46,7 +46,7 @@ fn every_checker_rejects_a_history() {
 }
 
 #[test]
-fn an_error_has_the_time_of_its_request() {
+fn a_finding_is_timestamped_with_the_request_that_caused_it() {
     for (name, what) in [
         ("conservation", "read_does_not_add_up"),
         ("oversell", "one_unit_twice"),
@@ -63,7 +63,7 @@ fn an_error_has_the_time_of_its_request() {
 }
 
 #[test]
-fn a_judged_directory_ends_with_the_code_of_its_verdict() {
+fn the_exit_code_of_jepsen_check_reflects_the_verdict() {
     let code = |place: &Path| {
         let output = std::process::Command::new(env!("CARGO_BIN_EXE_jepsen"))
             .args(["check", "--no-write"])

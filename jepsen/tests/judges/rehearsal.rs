@@ -508,7 +508,7 @@ const CANARIES: &[Canary] = &[
 ];
 
 #[test]
-fn one_falsified_answer_is_found_by_its_checker() {
+fn each_checker_detects_a_single_falsified_response() {
     let mut runs: Vec<(Kind, Run)> = Vec::new();
     for (at, (checker, kind, falsify)) in CANARIES.iter().enumerate() {
         if runs.iter().all(|(of, _)| of != kind) {

@@ -246,7 +246,7 @@ fn an_operation_called_at_the_instant_another_returns_is_concurrent_with_it() {
 }
 
 #[test]
-fn a_stuck_search_tells_the_longest_prefix_and_what_cannot_follow() {
+fn a_failed_search_reports_the_longest_valid_prefix_and_the_operations_that_cannot_follow() {
     let spans = [write(1, 0, 1), read(1, 2, 3), read(2, 4, 5), write(2, 5, 7), read(0, 8, 9)];
     let searched = search(&Cell8, &spans, STEPS_MAX);
     let Outcome::Stuck(stuck) = searched.outcome else { panic!("nobody wrote 0 again") };

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commands_beyond_the_limit_are_not_admitted_and_do_not_count() {
+    fn commands_beyond_the_limit_are_refused_and_not_counted_as_in_flight() {
         let admission = Arc::new(Admission::new(2));
         let first = admission.enter().unwrap();
         let _second = admission.enter().unwrap();

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn the_leader_stays_if_another_would_be_as_slow() {
+    fn a_slow_leader_stays_if_the_other_voters_are_just_as_slow() {
         assert_eq!(cluster(&[12, 10]).commit_stalled().verdict(false), None, "their disks");
         assert_eq!(cluster(&[12, 12]).apply_stalled().verdict(false), None, "a large entry");
         let own_disk = cluster(&[11, 12]).apply_stalled().with(3, |it| it.applied = 12);

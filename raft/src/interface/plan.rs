@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn no_change_takes_the_majority_away() {
+    fn a_membership_change_that_would_lose_the_quorum_is_refused() {
         let refused = "this would leave no majority";
         check("VVV", Remove(3), "2 of 2 voters available, 2 needed");
         check("VVx", Remove(3), "2 of 2");
@@ -279,7 +279,7 @@ mod tests {
 
     /// Story: a node that was 6000 orders behind counted, so `drain` let another one be stopped.
     #[test]
-    fn a_member_that_is_not_ready_does_not_count() {
+    fn an_unready_member_does_not_count_towards_the_quorum() {
         let refused = "this would leave no majority: 1 of";
         check("VVU", Drain(2), refused);
         check("VVU", Remove(2), refused);
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_learner_in_sync_gets_a_vote() {
+    fn only_a_caught_up_learner_can_be_promoted_to_voter() {
         check("VVVL", Promote(4), "4 of 4 voters available, 3 needed");
         check("VVVb", Promote(4), "n4 is 1001 entries behind");
         check("VVxL", Replace { old: 3, new: 4 }, "3 of 3");
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_archive_stays_on_a_majority() {
+    fn a_change_is_refused_if_the_order_archive_would_no_longer_be_on_a_majority() {
         let refused = "the 7 files of the order archive are on";
         check("Ve", Replace { old: 1, new: 2 }, refused);
         check("Ee", Replace { old: 1, new: 2 }, refused);

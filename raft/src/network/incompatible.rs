@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_ends_only_when_a_majority_of_voters_cannot_talk_to_it() {
+    fn a_node_stops_only_when_a_majority_of_voters_is_incompatible_with_it() {
         let incompatible_peers = IncompatiblePeers::default();
         incompatible_peers.add(2, Incompatibility::Release("two".to_owned()));
         incompatible_peers.add(9, Incompatibility::Release("no voter".to_owned()));

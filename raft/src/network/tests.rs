@@ -184,7 +184,7 @@ async fn appends_fit_through_a_narrow_link() {
 }
 
 #[tokio::test]
-async fn an_entry_that_takes_longer_than_a_call_gets_more_time() {
+async fn an_append_that_outlasts_the_rpc_timeout_on_a_slow_link_still_completes() {
     send_through_narrow_link(1, 600 << 10).await;
 }
 

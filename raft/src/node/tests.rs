@@ -84,7 +84,7 @@ async fn forwarded_bytes_that_are_not_a_valid_command_never_enter_the_log() {
 
 /// Story: an unreadable row was treated as empty, so the ids of former members looked unused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_row_of_raft_that_cannot_be_read_ends_the_node() {
+async fn unreadable_raft_metadata_stops_the_node_as_corrupt() {
     let (_folder, node) = alone().await;
     decides(&node).await;
     node.core.state.apply(&[], Bytes::from_static(b"\x01")).unwrap();
@@ -451,7 +451,7 @@ impl Lagging {
 /// was sent after the read had arrived. The voter may have elected another leader since it
 /// answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn answers_to_appends_from_before_a_read_do_not_confirm_it() {
+async fn a_read_is_not_confirmed_by_responses_to_appends_sent_before_it() {
     let mut listener = stub::listener().await;
     let folder = tempfile::tempdir().unwrap();
     let own = stub::own_address();

@@ -241,7 +241,7 @@ mod tests {
 
     /// Story: openraft kept only the text, and the node exited as if by a bug (70).
     #[tokio::test]
-    async fn an_entry_that_cannot_be_read_is_damage() {
+    async fn an_undecodable_log_entry_stops_the_node_as_corrupt() {
         let (code, why) = ends_with(b"\x01 cut short").await;
         assert_eq!(code, exit::CORRUPT, "{why}");
     }

@@ -27,7 +27,7 @@ async fn restart_after_io_error(cluster: &mut Cluster) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_block_that_stays_unreadable_is_repaired_but_a_passing_error_is_not() {
+async fn a_persistent_read_error_triggers_a_repair_but_a_transient_one_does_not() {
     let mut cluster = Cluster::start(3, |options| {
         (options.repair, options.scrub_every) = (true, Duration::from_secs(1));
         if options.name == "n3" {

@@ -102,7 +102,7 @@ async fn a_node_whose_disk_was_rolled_back_does_not_vote() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_without_its_acknowledged_entries_stops() {
+async fn a_follower_that_lost_acknowledged_entries_stops() {
     let (mut cluster, [a, b, _]) = shop(|options| {
         options.checkpoint_interval = Duration::from_hours(1);
         (options.election_min, options.election_max) =
@@ -179,7 +179,7 @@ async fn backup_of(node: &Node) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_behind_its_backup_stays_closed() {
+async fn a_single_node_whose_data_is_older_than_its_backup_keeps_the_shop_closed() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     cluster.restart(0).await;
@@ -198,7 +198,7 @@ async fn a_lone_node_behind_its_backup_stays_closed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_closes_when_its_backups_are_mounted_late_even_if_its_log_has_passed_them() {
+async fn a_single_node_closes_the_shop_when_a_backup_of_lost_history_appears_while_it_runs() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     let lost = fs::read(&file).unwrap();

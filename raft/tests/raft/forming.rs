@@ -44,7 +44,7 @@ async fn assert_they_wait(starting: &[JoinHandle<Result<Node, StartError>>]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn empty_founders_wait_for_one_that_is_silent() {
+async fn empty_founding_nodes_do_not_form_a_new_cluster_while_another_founder_is_unreachable() {
     firstcome_fault::install_for_prove();
     let mut cluster = Cluster::start(3, |_| ()).await;
     let old_shop = cluster.node(2).cluster_uuid().to_owned();
@@ -63,13 +63,13 @@ async fn empty_founders_wait_for_one_that_is_silent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_empty_founders_beside_a_survivor_form_no_shop() {
+async fn two_wiped_founders_do_not_form_a_new_cluster_while_the_third_survives() {
     let mut cluster = Cluster::start(3, |options| options.repair = true).await;
     assert_they_wait(&lose_volumes(&mut cluster, &[0, 1]).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_empty_founders_beside_two_members_form_no_shop() {
+async fn three_wiped_founders_do_not_form_a_new_cluster_while_two_later_members_survive() {
     firstcome_fault::install_for_prove();
     let mut cluster = Cluster::start(3, |options| options.repair = true).await;
     for i in [3, 4] {

@@ -95,7 +95,7 @@ async fn by_admin(node: &Node, n: u128, action: Action) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_archive_file_of_level_1_is_committed_at_level_2_and_is_the_same_on_all_nodes() {
+async fn an_archive_file_made_at_level_1_is_identical_on_all_nodes_when_committed_at_level_2() {
     const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
     let cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
     let node = cluster.node(cluster.leader().await);

@@ -148,7 +148,7 @@ async fn the_target_of_a_leadership_transfer_stays_leader_under_load() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn removing_below_a_majority_is_refused() {
+async fn a_removal_that_would_lose_the_quorum_is_refused() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let leader = cluster.leader().await;
     cluster.stop((leader + 1) % 3).await;
@@ -282,7 +282,7 @@ async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_learner_without_its_identity_joins_again_under_a_new_id() {
+async fn a_learner_that_lost_its_data_directory_rejoins_under_a_new_id() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     join(&mut cluster, true).await;
     cluster.stop(1).await;

@@ -33,7 +33,7 @@ async fn three_nodes_sell_exactly_what_is_stocked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_key_recovers_an_unknown_outcome() {
+async fn a_retry_with_the_same_key_on_another_node_returns_the_first_outcome() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     let first = insist(&cluster.node(0), order(1)).await;
@@ -104,7 +104,7 @@ async fn restart_keeps_holds() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sold_out_is_answered_early_only_from_fresh_rows() {
+async fn an_early_sold_out_refusal_is_based_on_up_to_date_state() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 1).await;
     insist(&cluster.node(0), order(1)).await;

@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_view_sees_the_keys_as_they_were() {
+    fn a_view_sees_the_keys_as_of_its_revision() {
         let shared = RwLock::<LiveIndexes>::default();
         let mut indexes = shared.write();
         for ticket in 1..=4 {

@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_that_nobody_can_ask_for_are_dropped() {
+    fn row_versions_that_no_view_can_read_are_dropped() {
         let mut rows = Memtable::default();
         let older = |rows: &Memtable| rows.older().sum::<usize>();
         // One chunk of entries: only what the published revision 10 sees is kept.

@@ -58,7 +58,7 @@ mod tests {
 
     /// Story: orders of sales that do not exist filled the cache until it was emptied.
     #[test]
-    fn absent_rows_take_no_room() {
+    fn absent_rows_are_not_cached() {
         let row = Some(Settings::into_any(Arc::new(Settings::default())));
         let cache = RowCache::default();
         let key = Key::of(&1u128);

@@ -121,7 +121,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_behaves_like_a_btree_map(steps: Vec<(u8, Bound<u8>, Bound<u8>)>) {
+        fn a_sorted_map_behaves_like_a_btree_map(steps: Vec<(u8, Bound<u8>, Bound<u8>)>) {
             let mut map = SortedMap::default();
             let mut model = BTreeMap::new();
             for (value, (key, low, high)) in steps.into_iter().enumerate() {

@@ -351,7 +351,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_of_every_row_that_was_read_is_found() {
+    fn a_read_set_returns_the_hash_of_every_row_that_was_read() {
         let few = u16::try_from(UNSORTED_MAX).unwrap();
         for count in [0, 1, few, few + 1, 1000] {
             let row = |n: u16| (TableId(n % 3), Key::of(&u64::from(n)), u128::from(n));

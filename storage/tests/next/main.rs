@@ -181,7 +181,7 @@ fn at_level_2_the_next_release_stores_the_same_data_as_the_current_one() {
 }
 
 #[test]
-fn below_its_level_the_new_command_is_refused_and_leaves_nothing() {
+fn a_new_command_is_refused_below_its_feature_level_and_changes_nothing() {
     let (home, node) = at_level_1();
     let order = node.state.read(orders).unwrap().remove(0);
     ask(&node, raise(Level::SECOND));
@@ -296,7 +296,7 @@ fn record(home: &Home, node: Node, name: &str) {
 
 /// For the plain build: a node that stopped at level 1, with the way to level 8 in its log.
 #[test]
-fn a_node_at_level_1_is_recorded() {
+fn the_fixture_of_a_level_1_node_with_a_level_8_log_is_recorded() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let old = &further(node.applied())[..20];
@@ -336,7 +336,7 @@ fn a_node_at_level_1_is_recorded() {
 
 /// For the plain build: a node at level 8.
 #[test]
-fn a_node_at_level_8_is_recorded() {
+fn the_fixture_of_a_level_8_node_is_recorded() {
     let home = Home::empty();
     let node = home.create();
     node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();

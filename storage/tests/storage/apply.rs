@@ -94,7 +94,7 @@ fn an_entry_is_never_applied_twice() {
 }
 
 #[test]
-fn redb_view_and_memory_view_decide_alike() {
+fn redb_and_in_memory_state_make_the_same_decisions() {
     for seed in 0..12 {
         let mut stream = Stream::new(seed);
         let mut memory = Memory::new();

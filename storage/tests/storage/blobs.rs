@@ -109,7 +109,7 @@ fn a_crash_at_any_call_leaves_whole_pictures_and_no_other_blobs() {
 }
 
 #[test]
-fn a_snapshot_brings_its_pictures_and_replaces_the_others() {
+fn installing_a_snapshot_replaces_all_pictures_with_those_of_the_sender() {
     let sender = with_pictures(&[1, 2, 3]);
     let receiver = with_pictures(&[3, 4]);
     // One that is given up leaves nothing.
@@ -130,7 +130,7 @@ fn a_snapshot_brings_its_pictures_and_replaces_the_others() {
 }
 
 #[test]
-fn an_upload_that_is_given_up_is_no_picture_and_leaves_nothing() {
+fn an_incomplete_upload_cannot_be_used_and_is_deleted_after_ten_minutes() {
     let store = with_pictures(&[1]);
     decide(&store, 0, put(2, 0));
     assert_eq!(decide(&store, 0, add(2)), Outcome::Refused(Refusal::ImageIncomplete));

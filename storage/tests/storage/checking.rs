@@ -78,14 +78,14 @@ fn a_damaged_row_is_not_served_before_the_check_gets_to_it() {
 
 /// A rule takes it for a bug if a row that it needs is missing.
 #[test]
-fn damage_that_makes_a_reader_panic_is_still_damage() {
+fn a_reader_panic_caused_by_corruption_is_reported_as_damage() {
     let state = start(&open(&damaged(false), false).unwrap());
     let read = state.read(|view| assert!(!view.rows::<Order>(OrderId::new(0), 300).is_empty()));
     assert!(is_damage(&read), "{read:?}");
 }
 
 #[test]
-fn a_running_state_finds_damage_that_nobody_reads() {
+fn the_background_check_finds_damage_in_unread_pages() {
     let dir = open(&damaged(false), false).unwrap();
     let state = State::open(&dir, STATE, Log::open_inline(&dir, LOG).unwrap()).unwrap();
     let (sender, failure) = mpsc::channel();

@@ -365,7 +365,7 @@ fn events_survive_any_crash() {
 
 /// The power goes again while the first crash is being repaired.
 #[test]
-fn crash_again_while_opening() {
+fn a_second_crash_during_crash_recovery_leaves_a_consistent_state() {
     let run = Run::new();
     run.perform().unwrap();
     let mut point = run.disk.crash_points();

@@ -122,7 +122,7 @@ fn a_page_that_changes_after_it_was_verified_is_never_read() {
 }
 
 #[test]
-fn a_scrub_finds_damage_that_nobody_reads() {
+fn a_scrub_finds_damage_in_data_that_is_never_read() {
     let (home, store) = Store::filled();
     store.scrub().unwrap();
     assert_eq!(store.log.end_of_damage(), None);
@@ -295,7 +295,7 @@ fn no_flipped_bit_in_node_json_changes_the_identity() {
 }
 
 #[test]
-fn an_order_of_any_size_is_decided() {
+fn orders_of_one_to_ten_units_are_all_applied() {
     let (_home, store) = Store::filled();
     (1..=10).for_each(|units| store.order(ORDERS + u64::from(units), units));
     assert_eq!(store.orders().unwrap(), ORDERS + 10);

@@ -62,7 +62,7 @@ fn a_vacant_directory_holds_no_node() {
 }
 
 #[test]
-fn only_the_owner_may_look_inside() {
+fn only_the_owner_can_access_the_data_directory_and_its_files() {
     use std::os::unix::fs::PermissionsExt;
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
@@ -75,7 +75,7 @@ fn only_the_owner_may_look_inside() {
 }
 
 #[test]
-fn one_process_at_a_time() {
+fn a_data_directory_cannot_be_opened_while_it_is_in_use() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let dir = DataDir::create(&path, &identity()).unwrap();
@@ -234,7 +234,7 @@ fn garbage_in_node_json_is_refused() {
 }
 
 #[test]
-fn files_of_another_cluster_node_or_kind_are_foreign() {
+fn files_of_another_cluster_node_or_type_are_refused() {
     let other = |identity: Identity| {
         let disk = SimDisk::new();
         drop(DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity).unwrap());
@@ -268,7 +268,7 @@ fn files_of_another_cluster_node_or_kind_are_foreign() {
 /// Story: a flipped bit in the name of the cluster passed for a file of another one, and the operator
 /// was told so (found by simulation, seed 2113).
 #[test]
-fn a_damaged_identity_row_is_damage() {
+fn a_corrupt_identity_row_is_reported_as_damage_not_as_another_cluster() {
     let uuid = identity().cluster_uuid;
     for name in ["log.00000001", "state.redb"] {
         let disk = stopped();

@@ -111,7 +111,7 @@ fn a_damaged_row_stops_apply_before_it_answers() {
 
 /// Story: every start read all orders that there ever were, 81 s for 9.6 million.
 #[test]
-fn a_start_reads_no_order_that_ended() {
+fn startup_does_not_read_finished_orders() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let mut stream = Stream::new(2);

@@ -73,7 +73,7 @@ fn a_sound_directory_has_no_findings_and_stays_as_it_is() {
 }
 
 #[test]
-fn a_running_node_is_left_alone() {
+fn the_directory_of_a_running_node_cannot_be_inspected() {
     let store = filled();
     refused(inspect(&store.disk).map(drop), "InUse");
     let look = inspect(&killed(store)).unwrap();

@@ -121,7 +121,7 @@ fn foreign<T>(result: Result<T, Error>, words: &[&str]) {
 /// As if an earlier release, which had neither of the two indexes, had written the file: what is in
 /// them is older still. And a later one had a further index.
 #[test]
-fn indexes_that_a_file_lacks_are_made_and_others_are_dropped() {
+fn missing_indexes_are_rebuilt_and_unknown_ones_are_dropped() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let (before, hash) = stopped(&path);
@@ -181,7 +181,7 @@ fn an_unknown_index_is_removed_from_the_stored_list_even_if_nothing_else_changed
 }
 
 #[test]
-fn a_file_of_a_later_release_is_foreign_and_both_releases_are_named() {
+fn a_file_of_a_later_release_is_refused_as_incompatible_and_the_error_names_both_releases() {
     let home = tempfile::tempdir().unwrap();
     let changes: [(&str, Change<Meta>); 2] =
         [("level", |meta| meta.level = LEVEL), ("table", |meta| meta.counts.extend([(TABLE, 3)]))];
@@ -207,7 +207,7 @@ fn a_file_of_a_later_release_is_foreign_and_both_releases_are_named() {
 
 /// The rows that a start reads, and those that only a command meets.
 #[test]
-fn a_row_of_a_later_version_is_foreign() {
+fn a_row_of_a_later_version_is_reported_as_incompatible() {
     let home = tempfile::tempdir().unwrap();
     for (table, at_start) in
         [("orders", true), ("journal", true), ("pools", false), ("usage", false)]
@@ -243,7 +243,7 @@ fn as_error<T>(decoded: Result<T, codec::DecodeError>) -> Result<T, Error> {
 }
 
 #[test]
-fn a_command_of_an_unknown_tag_or_version_is_foreign_and_a_damaged_one_is_damage() {
+fn an_unknown_command_tag_or_version_is_incompatible_and_a_malformed_command_is_corrupt() {
     let command =
         buy(1, 1, firstcome_domain::stock::PoolId::Sale(crate::shop::sale(1)), 1, Some(1));
     let bytes = codec::encode_command(&command, Level::FIRST).to_vec();
@@ -279,7 +279,7 @@ fn a_command_of_an_unknown_tag_or_version_is_foreign_and_a_damaged_one_is_damage
 }
 
 #[test]
-fn an_outcome_of_a_later_version_is_foreign() {
+fn an_outcome_of_a_later_version_is_reported_as_incompatible() {
     let decided = |bytes: &[u8]| {
         let outcome = OutcomeBytes(bytes.to_vec());
         as_error(Decided { outcome, decided: Stamp::default(), replayed: true }.outcome())
@@ -382,7 +382,7 @@ fn install(state: &State, chunk: &[u8]) -> Result<(), Error> {
 }
 
 #[test]
-fn a_snapshot_of_a_later_release_is_foreign_and_changes_nothing() {
+fn a_snapshot_of_a_later_release_is_refused_as_incompatible_and_changes_nothing() {
     let changes: [(&str, Change<Parts>); 3] = [
         ("level", |parts| parts.meta.level = LEVEL),
         ("table", |parts| {

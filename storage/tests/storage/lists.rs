@@ -91,7 +91,7 @@ fn matches(filter: &OrderFilter, order: &Order) -> bool {
 }
 
 #[test]
-fn order_lists_equal_a_filtered_full_scan_in_every_level() {
+fn order_lists_equal_a_filtered_full_scan_whether_rows_are_in_memory_or_on_disk() {
     for checkpoint_every in [1000, 500, 60, 7] {
         let store = filled(checkpoint_every);
         let all =
@@ -118,7 +118,7 @@ fn order_lists_equal_a_filtered_full_scan_in_every_level() {
 }
 
 #[test]
-fn ledger_pages_join_and_stay_in_their_pool() {
+fn paging_through_the_ledger_of_a_pool_returns_exactly_its_movements() {
     for checkpoint_every in [1000, 60] {
         let store = filled(checkpoint_every);
         let all = store.state.read(|view| view.ledger(None, None, 100_000)).unwrap();
@@ -420,7 +420,7 @@ fn events_resume_from_any_revision_and_the_last_removed_revision_is_reported() {
 }
 
 #[test]
-fn pages_of_a_wishlist_join_and_hold_nobody_elses_items() {
+fn paging_through_a_wishlist_returns_exactly_its_owners_items() {
     for checkpoint_every in [7, 100, 1000] {
         let store = filled(checkpoint_every);
         let mut all = Vec::new();

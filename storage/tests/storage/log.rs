@@ -105,7 +105,7 @@ fn truncation_inside_a_batch_keeps_earlier_entries_and_allows_new_appends() {
 }
 
 #[test]
-fn truncated_entries_are_never_read_again_before_the_commit() {
+fn truncated_entries_are_unreadable_even_before_the_truncation_is_durable() {
     let (_disk, dir) = directory();
     let log = Log::open_on_demand(&dir, LOG).unwrap();
     log.append(entries(0..20, 1), done().0);
@@ -313,7 +313,7 @@ fn entries_that_are_readable_after_a_restart_survive_a_power_loss() {
 }
 
 #[test]
-fn a_log_of_several_files_is_one_log() {
+fn reads_and_truncation_work_across_log_files() {
     let disk = several_files();
     let count = files(&disk).len();
     assert!(count > 5, "{count} files");
@@ -329,7 +329,7 @@ fn a_log_of_several_files_is_one_log() {
 }
 
 #[test]
-fn purging_removes_whole_files_and_keeps_the_marks() {
+fn purging_deletes_whole_files_and_keeps_the_purge_position_and_the_vote() {
     let disk = several_files();
     let before = files(&disk);
     let dir = open(&disk).unwrap();
@@ -362,7 +362,7 @@ fn an_append_larger_than_a_file_gets_one_of_its_own() {
 }
 
 #[test]
-fn a_log_from_before_the_first_release_is_not_called_damaged() {
+fn a_log_from_a_development_build_is_reported_as_such_and_not_as_damaged() {
     let disk = several_files();
     for path in files(&disk) {
         firstcome_storage::Disk::rename(&disk, &path, &path.with_extension("redb")).unwrap();

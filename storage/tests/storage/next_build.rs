@@ -36,7 +36,7 @@ fn a_directory_at_level_8_is_refused_and_stays_as_it_is() {
 }
 
 #[test]
-fn a_directory_at_level_1_opens_and_goes_on_as_recorded() {
+fn a_level_1_directory_of_the_next_release_opens_and_produces_the_recorded_results() {
     let home = Home::copy_of("next/level-1");
     let sound = || assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
     sound();
@@ -118,7 +118,7 @@ fn a_snapshot_at_level_1_installs_and_one_at_level_8_is_refused() {
 
 /// A leader that takes forwarded commands looks no further than their head.
 #[test]
-fn the_head_of_a_command_says_whether_it_is_known() {
+fn an_unknown_command_is_recognized_from_its_header_alone() {
     let home = Home::copy_of("next/level-1");
     let node = home.open().unwrap();
     let entries = node.log.read(node.applied() + 1..u64::MAX, usize::MAX).unwrap();

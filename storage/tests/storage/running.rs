@@ -21,7 +21,7 @@ fn half_synced() -> SimDisk {
 }
 
 #[test]
-fn only_what_is_not_durable_stays_in_the_journal() {
+fn the_simulated_disks_journal_keeps_only_unsynced_writes() {
     let disk = half_synced();
     assert_eq!(disk.journal_len(), 1);
     assert_eq!(disk.read(Path::new(FILE)).unwrap(), b"keptlost");

@@ -68,7 +68,7 @@ fn an_installed_snapshot_reproduces_every_row_of_the_sender() {
 /// The rows may be the same to the last byte, and the way to them lost: the receiver would then
 /// decide a repeated request a second time, and no hash would tell before that.
 #[test]
-fn a_used_key_is_known_after_a_snapshot() {
+fn idempotency_keys_are_still_recognized_after_a_snapshot_install() {
     firstcome_fault::install_for_prove();
     let mut stream = Stream::new(3);
     let sender = Store::new();

@@ -279,7 +279,7 @@ fn a_directory_stays_locked_while_a_view_is_open() {
 /// Rows of a random stream, wherever they are: on disk, in memory, after a restart, after a snapshot.
 /// Every index, the ones in memory too, is what the rows say.
 #[test]
-fn every_index_is_what_the_rows_say_after_a_restart_and_a_snapshot() {
+fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
     for seed in 40..44 {
         let mut stream = Stream::new(seed);
         let mut store = Store::new();

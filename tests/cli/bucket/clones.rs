@@ -12,7 +12,7 @@ use crate::support::cluster::until;
 use crate::support::serve::terminate;
 
 #[test]
-fn a_start_uploads_nothing_and_the_clone_that_uploads_second_closes_before_it_takes_money() {
+fn of_two_clones_sharing_a_bucket_the_second_to_upload_closes_before_taking_money() {
     let (world, bucket, mut original) = shop();
     let sale = original.sale(1, "");
     let buyers = world.buyers(2);
@@ -59,7 +59,7 @@ fn a_shop_that_is_moved_to_another_machine_carries_on() {
 }
 
 #[test]
-fn a_clone_that_cannot_reach_the_peer_port_finds_the_original_at_the_shops_name() {
+fn a_clone_that_cannot_reach_the_peer_port_detects_the_original_at_the_shop_url() {
     let world = World::new("none");
     let mut original = world.found("");
     original.kill();
@@ -113,7 +113,7 @@ fn a_restore_follows_one_history_when_two_clones_uploaded_logs_without_writer_id
 }
 
 #[test]
-fn a_staging_copy_shares_the_bucket_changes_its_key_and_is_restored_only_by_its_id() {
+fn a_staging_copy_can_share_the_bucket_and_is_restored_only_if_its_cluster_id_is_given() {
     let (world, bucket, mut real) = shop();
     let sale = real.sale(5, "");
     until_uploaded(&bucket, &real);
@@ -141,7 +141,7 @@ fn a_staging_copy_shares_the_bucket_changes_its_key_and_is_restored_only_by_its_
 }
 
 #[test]
-fn a_shop_is_refused_a_bucket_that_would_close_it_and_can_go_back_to_an_earlier_one() {
+fn switching_to_a_bucket_claimed_by_a_copy_is_refused_but_switching_back_is_allowed() {
     let (world, bucket, real) = shop();
     let sale = real.sale(5, "");
     until_uploaded(&bucket, &real);

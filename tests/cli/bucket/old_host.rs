@@ -11,7 +11,7 @@ use crate::support::http::Request;
 use crate::support::process::ok;
 
 #[test]
-fn a_host_that_returns_before_the_reopening_keeps_the_restored_shop_closed() {
+fn an_old_host_that_takes_an_order_after_the_restore_blocks_the_reopening() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyers = world.buyers(2);
@@ -35,7 +35,7 @@ fn a_host_that_returns_before_the_reopening_keeps_the_restored_shop_closed() {
 }
 
 #[test]
-fn a_payment_that_the_old_host_takes_during_the_reopening_stops_it() {
+fn reopening_is_aborted_if_the_old_host_takes_a_payment_meanwhile() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyer = world.buyers(1).remove(0);
@@ -63,7 +63,7 @@ fn a_payment_that_the_old_host_takes_during_the_reopening_stops_it() {
 
 /// Story: the lost host booted again two days later, and refunded an order that had been shipped.
 #[test]
-fn a_host_that_returns_after_the_reopening_refunds_nothing_even_while_the_bucket_is_down() {
+fn an_old_host_that_returns_after_the_reopening_refunds_nothing_even_if_the_bucket_is_down() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyers = world.buyers(2);
@@ -94,7 +94,7 @@ fn a_host_that_returns_after_the_reopening_refunds_nothing_even_while_the_bucket
 }
 
 #[test]
-fn a_host_that_is_behind_its_bucket_closes_until_the_loss_is_accepted() {
+fn a_host_with_older_data_than_its_bucket_stays_closed_until_the_loss_is_accepted() {
     let (world, bucket, mut host) = shop();
     let here = world.here();
     let sale = host.sale(1, "");
@@ -167,7 +167,7 @@ fn an_old_host_closes_although_the_restored_shop_has_another_bucket() {
 }
 
 #[test]
-fn of_two_reopenings_at_once_the_quicker_one_wins() {
+fn of_two_concurrent_reopenings_only_the_first_to_finish_succeeds() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     until_uploaded(&bucket, &old);

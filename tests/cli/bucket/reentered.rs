@@ -75,7 +75,7 @@ impl Loss {
 
 /// Story: the payment was refunded, and the order that was entered for it stayed paid.
 #[test]
-fn a_payment_that_was_recorded_for_a_lost_order_is_not_refunded_with_the_others() {
+fn the_payment_of_a_reentered_order_is_not_refunded_with_the_unknown_payments() {
     let loss = Loss::new();
     let honoured = &loss.payments[0];
     loss.enter_paid("bob", 25, honoured);
@@ -87,7 +87,7 @@ fn a_payment_that_was_recorded_for_a_lost_order_is_not_refunded_with_the_others(
 
 /// Story: with a forgotten transfer, the buyer got the refund and kept the order.
 #[test]
-fn a_payment_is_not_refunded_while_an_order_has_its_number() {
+fn refunding_an_unknown_payment_needs_force_if_an_order_has_its_order_number() {
     let loss = Loss::new();
     let number = loss.number_of(&loss.payments[0]);
     loss.enter("bob", &format!("--number {number}"));

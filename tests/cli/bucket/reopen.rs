@@ -91,7 +91,7 @@ fn a_draw_whose_result_was_lost_in_a_restore_waits_for_the_operator() {
 }
 
 #[test]
-fn later_orders_in_the_bucket_need_force_unless_they_were_left_out_on_purpose() {
+fn reopening_is_refused_if_the_bucket_has_later_orders_that_were_not_skipped_on_purpose() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let revision = old.json("backup save shop.backup")["revision"].clone();
@@ -147,7 +147,7 @@ fn reopening_lists_lost_refunds_and_never_refunds_previously_accepted_payments()
 }
 
 #[test]
-fn a_shop_that_reopens_while_its_bucket_is_down_claims_and_compares_later() {
+fn a_shop_reopened_while_its_bucket_is_down_checks_for_lost_orders_once_it_is_back() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     old.ok("backup save shop.backup");
@@ -255,7 +255,7 @@ fn a_copy_for_a_rehearsal_refuses_to_refund_the_payments_of_the_real_shop() {
 
 /// Story: the advice was to wait for a host that was gone.
 #[test]
-fn a_time_between_two_histories_is_refused_with_the_last_revision_before_it() {
+fn a_restore_to_a_time_between_two_histories_is_refused_and_suggests_a_revision() {
     let (world, bucket, mut old) = shop();
     old.sale(2, "");
     until_uploaded(&bucket, &old);

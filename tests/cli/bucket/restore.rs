@@ -14,14 +14,14 @@ use crate::support::serve::terminate;
 use crate::support::transcript::own_host;
 
 #[test]
-fn every_paid_order_comes_back_when_one_host_and_then_three_are_lost() {
+fn every_paid_order_is_restored_after_losing_a_single_host_and_then_a_three_host_cluster() {
     let (world, _bucket, host) = shop();
     let host = lose_and_restore(&world, vec![host], 1);
     lose_and_restore(&world, world.grow(host), 2);
 }
 
 #[test]
-fn a_restore_that_cannot_be_whole_says_why_and_changes_nothing() {
+fn a_restore_with_missing_or_damaged_files_says_why_and_changes_nothing() {
     let (world, bucket, mut host) = shop();
     let here = world.here();
     let sale = host.sale(5, "");

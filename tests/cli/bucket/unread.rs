@@ -92,7 +92,7 @@ fn a_restore_names_and_skips_the_backups_that_it_does_not_need() {
 }
 
 #[test]
-fn the_log_expires_although_every_list_begins_with_an_empty_page() {
+fn old_log_files_are_deleted_even_if_every_bucket_listing_starts_with_an_empty_page() {
     let bucket = S3::start().expect("a port");
     let lists = std::sync::atomic::AtomicUsize::new(0);
     bucket.state().chooser = Some(Arc::new(move |operation, _: &str| {

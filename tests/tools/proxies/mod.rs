@@ -114,7 +114,7 @@ fn a_node_without_a_leader_answers(proxy: &Proxy) {
 
 /// Story: HAProxy kept its connections to a hung node, and reads on them took 75 s.
 #[test]
-fn the_shipped_configurations_carry_a_shop_through_the_loss_of_a_node() {
+fn the_shipped_proxy_configurations_keep_the_shop_available_when_a_node_fails() {
     let mut cluster = Cluster::start(&[(0, SETTINGS), (1, SETTINGS), (2, SETTINGS)]);
     let sale = cluster.sale(100, "2020-01-01T00:00:00Z");
     let buyers = cluster.customers(9);

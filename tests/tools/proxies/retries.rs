@@ -59,7 +59,7 @@ fn a_write_that_reached_a_node_is_not_sent_to_another_but_a_read_is() {
 
 /// Caddy 2.6 cannot: it closes the body when the first connection fails.
 #[test]
-fn a_write_that_a_dead_node_refused_goes_to_another() {
+fn a_write_is_retried_on_another_node_if_the_connection_is_refused() {
     let (taken, seen) = channel();
     let dead: Vec<_> = free_ports(2).iter().map(|port| format!("127.0.0.1:{port}")).collect();
     let alive = dying_node(taken);

@@ -90,7 +90,7 @@ async fn a_client_at_its_limit_replaces_its_own_idle_connection() {
 
 /// Regression test: 110 connections from one /56 that read nothing caused a 503 for every buyer.
 #[test]
-fn no_address_and_no_network_takes_all_slots() {
+fn no_single_ip_address_or_network_can_take_all_connection_slots() {
     for (per_address, peer, held) in [(10, "2001:db8:1:N::1", 80), (1000, "192.0.2.1", 140)] {
         let slots = slots(160, per_address);
         let peers = (0..200).map(|number| peer.replace('N', &number.to_string()));
@@ -101,7 +101,7 @@ fn no_address_and_no_network_takes_all_slots() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_node_closes_the_stalled_then_the_idle_connections_of_its_largest_holder() {
+async fn a_full_node_evicts_stalled_then_idle_connections_of_the_client_that_holds_the_most() {
     let slots = slots(2 * LARGE + 5, 1000);
     let many =
         |peer, count| -> Vec<_> { (0..count).map(|_| take(&slots, peer).unwrap()).collect() };
@@ -139,7 +139,7 @@ async fn the_reconnect_delay_of_pollers_grows_with_their_number_up_to_a_maximum(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_node_that_is_behind_lets_new_connections_wait() {
+async fn a_full_and_overloaded_node_makes_new_connections_wait_instead_of_refusing_them() {
     let slots = slots(1, 1);
     let has_room = async || {
         tokio::time::timeout(Duration::from_secs(1), slots.wait_for_room(|| true)).await.is_ok()

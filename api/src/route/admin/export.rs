@@ -459,7 +459,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn another_request_runs_while_an_export_finds_nothing() {
+    async fn an_export_yields_to_other_tasks_while_it_scans_empty_pages() {
         let other = tokio::spawn(std::future::ready(()));
         let empty_pages = yielding(stream::repeat(Bytes::new()).take(3));
         assert_eq!(empty_pages.count().await, 3);

@@ -600,7 +600,7 @@ mod tests {
 
     /// The table in docs/internals/testing.md.
     #[tokio::test(start_paused = true)]
-    async fn strange_requests_are_answered_as_documented() {
+    async fn unusual_http_requests_are_answered_as_documented() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
         let chunked = format!("{ask}transfer-encoding: chunked\r\n\r\n");
         let mut table = String::new();
@@ -643,7 +643,7 @@ mod tests {
 
     /// A proxy that uses the other length would treat the second request as part of the first.
     #[tokio::test(start_paused = true)]
-    async fn nothing_is_read_behind_a_body_with_two_lengths() {
+    async fn no_further_request_is_read_after_one_with_content_length_and_transfer_encoding() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
         let two = "content-length: 5\r\ntransfer-encoding: chunked\r\n";
         let (said, after) = sent(format!("{ask}{two}\r\n0\r\n\r\n{ask}\r\n").as_bytes()).await;

@@ -84,7 +84,7 @@ async fn leaves(site: &Site, sale: &Value, limit: u32) -> Vec<Vec<u8>> {
 }
 
 #[tokio::test]
-async fn anybody_can_recompute_who_was_served() {
+async fn anyone_can_recompute_the_result_of_a_draw_from_its_public_data() {
     let site = start().await;
     let sale = draw_sale(&site, 3, json!({})).await;
     has(&sale, &json!({ "waitlist": true, "opening": { "randomness": "local", "round": null } }));
@@ -187,7 +187,7 @@ async fn a_long_line_has_all_its_leaves_and_positions_above_a_thousand() {
 }
 
 #[tokio::test]
-async fn each_variant_is_drawn_by_itself_and_a_buyer_enters_one() {
+async fn each_variant_has_its_own_draw_and_a_buyer_can_enter_only_one() {
     let site = start().await;
     let parent = site.product("Runner", 0).await;
     let mut variants = Vec::new();

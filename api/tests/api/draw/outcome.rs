@@ -33,7 +33,7 @@ async fn open(shop: &Shop, sale: &Value) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn the_outcome_has_the_documented_shape_and_its_places_come_in_pages_of_one_revision() {
+async fn the_draw_outcome_has_the_documented_shape_and_its_places_are_paginated() {
     let shop = Shop::start().await;
     let sale = entered(&shop, 2, 4).await;
     read(&shop, &sale, "").await.is_problem(404, "not_found");
@@ -83,7 +83,7 @@ async fn the_outcome_has_the_documented_shape_and_its_places_come_in_pages_of_on
 }
 
 #[tokio::test]
-async fn hidden_stock_keeps_the_outcome_back_until_the_closing() {
+async fn the_outcome_of_a_draw_with_hidden_stock_is_withheld_until_the_sale_closes() {
     let shop = Shop::start().await;
     let sale = entered(&shop, 1, 1).await;
     shop.patch(SALES, &sale, json!({ "disclosure": "bucketed" })).await.is(200);

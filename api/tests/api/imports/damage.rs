@@ -13,7 +13,7 @@ async fn a_comma_in_a_text_is_refused_without_quotes_and_kept_within_them() {
 }
 
 #[tokio::test]
-async fn a_price_keeps_its_symbol_and_the_currency_of_its_title() {
+async fn the_currency_of_a_price_is_read_from_its_symbol_or_its_column_header() {
     let site = shop_in("EUR").await;
     imported(&site, "products", "Type,Name,Regular price,Stock\nsimple,Sofa,1.500 €,2\n").await;
     imported(&site, "products", "Name,Price (CAD),Stock\nCap,12.50,1\n").await;

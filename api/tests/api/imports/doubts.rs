@@ -8,7 +8,7 @@ use crate::back_office::{place, sale_at, step, text};
 use crate::files::{errors, import};
 
 #[tokio::test]
-async fn an_unread_column_that_could_hide_price_or_vary_a_product_makes_it_a_draft() {
+async fn an_unmapped_column_that_may_affect_visibility_price_or_variants_creates_a_draft() {
     let site = shop_in("EUR").await;
     for (title, cells, expected) in [
         ("Online Item Visibility", ["visible", "hidden"], "may_hide [3]"),

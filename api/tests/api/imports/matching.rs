@@ -130,7 +130,7 @@ async fn concurrent_imports_create_variants_once_and_variants_inherit_the_parent
 }
 
 #[tokio::test]
-async fn a_stock_that_cannot_be_read_refuses_only_a_new_product() {
+async fn an_unparsable_stock_cell_is_an_error_for_a_new_product_and_ignored_for_an_existing_one() {
     let site = shop_in("EUR").await;
     let export =
         "ID,Type,SKU,Name,Published,Stock,Sale price,Regular price\n1,simple,LIN,Linen,1,1.5,,14\n";

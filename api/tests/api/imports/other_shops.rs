@@ -87,7 +87,7 @@ async fn woocommerce_products_arrive_with_variations_and_todays_price() {
 }
 
 #[tokio::test]
-async fn an_odd_cell_refuses_an_export_only_if_it_is_about_money_or_units() {
+async fn an_unusual_cell_fails_an_import_only_if_it_affects_prices_or_stock() {
     let site = shop_in("EUR").await;
     let long = "with a very long description of its finish";
     let file = format!("Handle,Title,Body (HTML),Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status

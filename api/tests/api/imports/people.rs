@@ -60,7 +60,7 @@ async fn stock_with_three_decimals_is_imported_only_if_the_number_format_is_unam
 }
 
 #[tokio::test]
-async fn titles_that_are_padded_to_the_width_of_their_column_are_known() {
+async fn column_headers_padded_with_spaces_are_recognized() {
     let site = shop_in("EUR").await;
     let file = format!("name ,{:300},price,stock\nLamp ,{:300},49.00,3\n", "description", "Brass");
     let report = imported(&site, "products", &file).await;
@@ -105,7 +105,7 @@ async fn a_dry_run_shows_the_few_values_of_an_unread_column_but_not_free_text() 
 }
 
 #[tokio::test]
-async fn a_couriers_lines_that_differ_in_an_unread_column_are_noted_by_the_import_itself() {
+async fn a_shipment_import_reports_unmapped_columns_whose_values_differ_between_rows() {
     let site = Site::start().await;
     let sale = sale_at(&site, "Lamp", 1000).await;
     let mut numbers = Vec::new();

@@ -61,7 +61,7 @@ async fn a_sale_price_with_unread_dates_leaves_an_existing_price_alone() {
 }
 
 #[tokio::test]
-async fn leaving_a_doubtful_column_out_publishes_the_drafts_that_it_made() {
+async fn reimporting_without_the_ambiguous_column_publishes_the_drafts_that_it_caused() {
     let site = shop_in("EUR").await;
     let file = "Name,Price,Stock,Tarjous\nLamp,20,3,\"3,50\"";
     assert_eq!(offers(&imported(&site, "products", file).await), ["Lamp 2000 3 draft"]);

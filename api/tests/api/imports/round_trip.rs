@@ -73,7 +73,7 @@ async fn add_product(site: &Site, rng: &mut StdRng, number: usize) {
 }
 
 #[tokio::test]
-async fn an_export_changes_nothing_here_and_makes_the_same_products_elsewhere() {
+async fn reimporting_an_export_changes_nothing_and_recreates_the_products_in_an_empty_shop() {
     let site = Site::start().await;
     let elsewhere = Site::start().await;
     let mut rng = StdRng::seed_from_u64(34);

@@ -57,7 +57,7 @@ async fn forty_orders(site: &Site) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn another_shops_numbered_series_is_skipped_and_only_a_lone_near_miss_is_refused() {
+async fn order_numbers_of_another_shop_are_skipped_but_a_likely_typo_of_ours_is_refused() {
     let site = Site::start().await;
     let ours = forty_orders(&site).await;
     let file = |references: &[String]| {
@@ -78,7 +78,7 @@ async fn another_shops_numbered_series_is_skipped_and_only_a_lone_near_miss_is_r
 }
 
 #[tokio::test]
-async fn a_status_column_is_shown_however_many_values_it_has() {
+async fn the_import_report_lists_every_distinct_value_of_a_status_column() {
     let site = Site::start().await;
     let ours = forty_orders(&site).await;
     let lines = ours.iter().enumerate().map(|(at, it)| format!("{it},JJD0{at:05},Stage {at}"));

@@ -54,7 +54,7 @@ async fn a_code_lasts_ten_minutes_from_its_mail_and_two_hours_at_most() {
 }
 
 #[tokio::test]
-async fn asking_again_queues_nothing_and_reveals_no_account() {
+async fn repeated_code_requests_queue_no_extra_mail_and_do_not_reveal_whether_an_account_exists() {
     let (site, relay) = start().await;
     let boss = json!({ "email": "boss@example.com", "password": PASSWORD, "name": "B", "phone": "01012345678" });
     site.post("/v1/admin/bootstrap").token(&site.admin()).json(&boss).send().await.is(201);
@@ -78,7 +78,7 @@ async fn asking_again_queues_nothing_and_reveals_no_account() {
 }
 
 #[tokio::test]
-async fn each_code_works_once_and_a_wrong_try_counts_against_all() {
+async fn each_code_works_once_and_a_wrong_guess_counts_against_all_outstanding_codes() {
     let (site, relay) = start().await;
     let first = next_code(&site, &relay, ANN).await;
     let second = next_code(&site, &relay, ANN).await;

@@ -245,7 +245,7 @@ async fn many_rejected_recipients_do_not_hold_mail_while_the_relay_accepts_other
 }
 
 #[tokio::test]
-async fn notices_outlive_a_hold_of_more_than_a_day() {
+async fn notices_are_still_delivered_after_mail_was_held_for_more_than_a_day() {
     let hold = async |level| {
         let (site, relay) = start_at(level, |_| ()).await;
         relay.refuse(|step, _| (step == ".").then_some("554 Access denied"));
@@ -315,7 +315,7 @@ async fn a_code_that_waits_for_a_minute_raises_an_alarm() {
 }
 
 #[tokio::test]
-async fn staff_resend_a_failed_mail_while_it_is_of_use() {
+async fn staff_can_resend_a_failed_mail_until_it_expires() {
     let (site, relay) = start().await;
     relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
     cause_notices(&site, 1).await;
@@ -345,7 +345,7 @@ async fn staff_resend_a_failed_mail_while_it_is_of_use() {
 }
 
 #[tokio::test]
-async fn resending_waits_for_the_upgrade() {
+async fn resending_a_mail_is_unavailable_at_level_1() {
     let (site, relay) = start_at(Level::FIRST, |_| ()).await;
     relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
     ask_for_code(&site, "ann").await;

@@ -80,7 +80,7 @@ async fn a_ship_batch_skips_ineligible_orders_and_a_retry_ships_nothing_twice() 
 }
 
 #[tokio::test]
-async fn slips_and_labels_skip_what_is_being_packed_and_a_second_slip_is_a_copy() {
+async fn packing_slips_and_labels_skip_packed_orders_and_a_reprinted_slip_is_marked_as_a_copy() {
     let shop = Shop::start().await;
     let orders = paid_orders(&shop, &shop.lamp(json!({})).await, 3).await;
     let morning = run(&shop, &batch("print", &orders[..1], json!({}))).await;
@@ -106,7 +106,7 @@ async fn slips_and_labels_skip_what_is_being_packed_and_a_second_slip_is_a_copy(
 }
 
 #[tokio::test]
-async fn a_dry_run_warns_of_parcels_that_may_have_left_and_names_a_part_payment() {
+async fn a_batch_dry_run_warns_about_packed_orders_and_shows_refunds_of_partial_payments() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let mut orders = paid_orders(&shop, &lamp, 1).await;
@@ -148,7 +148,7 @@ async fn a_dry_run_warns_of_parcels_that_may_have_left_and_names_a_part_payment(
 }
 
 #[tokio::test]
-async fn unpaid_orders_get_time_until_a_date() {
+async fn a_batch_extends_the_payment_deadline_of_unpaid_orders_only() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let mut orders = unpaid_orders(&shop, &lamp, 1).await;

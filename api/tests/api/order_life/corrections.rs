@@ -94,7 +94,7 @@ async fn promoted_orders_use_the_corrected_address_and_have_the_node_as_their_ac
 }
 
 #[tokio::test]
-async fn a_corrected_tracking_number_is_no_second_shipment() {
+async fn correcting_a_tracking_number_does_not_record_a_second_shipment() {
     let shop = Lamps::start().await;
     let order = shop.order_in("paid", 1).await;
     let record = async |body| shop.staff(&order, "/shipments", body).await;
@@ -130,7 +130,7 @@ async fn an_undone_return_keeps_the_original_status_and_deadline() {
 }
 
 #[tokio::test]
-async fn what_is_not_returnable_can_only_be_refunded() {
+async fn a_non_returnable_order_cannot_be_returned_but_staff_can_refund_it() {
     let shop = Lamps::start_with(Level::KNOWN, json!({ "returnable": false })).await;
     let order = shop.order_in("delivered", 1).await;
     assert_eq!([&shop.product["returnable"], &order["lines"][0]["returnable"]], [false, false]);

@@ -69,7 +69,8 @@ async fn an_order_lists_its_actions_and_keeps_its_times() {
 }
 
 #[tokio::test]
-async fn the_confirmation_has_the_terms_of_the_commitment_and_a_part_payment_repeats_none() {
+async fn the_confirmation_mail_states_the_terms_at_commitment_and_partial_payment_mails_omit_them()
+{
     let shop = bank_shop().await;
     let promise = async |time: &str| {
         shop.set_profile(

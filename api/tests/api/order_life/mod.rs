@@ -186,7 +186,7 @@ async fn staff_name_an_order_by_its_number() {
 }
 
 #[tokio::test]
-async fn only_an_order_paid_in_the_sandbox_is_a_test() {
+async fn only_an_order_paid_through_the_sandbox_provider_is_flagged_as_a_test_order() {
     let shop = Lamps::start().await;
     assert_eq!(shop.order_in("paid", 1).await["test"], false);
     let order = shop.unpaid(1).await;

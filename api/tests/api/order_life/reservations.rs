@@ -24,7 +24,7 @@ async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn an_order_that_a_transfer_made_binding_stays_an_order_when_its_money_is_carried_over() {
+async fn a_reservation_made_binding_by_a_transfer_stays_binding_when_it_is_reinstated() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -61,7 +61,7 @@ async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed
 }
 
 #[tokio::test]
-async fn a_commitment_after_a_part_payment_outlasts_the_reversal_of_that_payment() {
+async fn an_order_committed_after_a_partial_payment_stays_binding_if_that_payment_is_reversed() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

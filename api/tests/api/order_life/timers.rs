@@ -77,7 +77,7 @@ async fn a_free_order_is_paid_once_it_has_its_address() {
 }
 
 #[tokio::test]
-async fn a_transfer_may_take_14_days() {
+async fn the_time_to_pay_can_be_set_to_at_most_14_days() {
     let shop = Lamps::start().await;
     let too_long = shop.set(json!({ "pay_within_seconds": 14 * DAY + 1 })).await;
     assert_eq!(invalid(&too_long), "/pay_within_seconds out_of_range");

@@ -196,7 +196,7 @@ async fn a_repeated_withdrawal_sends_no_mail_and_distinct_ones_obey_the_daily_ma
 }
 
 #[tokio::test]
-async fn the_period_ends_at_midnight_in_the_shops_zone_and_never_on_a_weekend() {
+async fn the_withdrawal_period_ends_at_midnight_in_the_shops_time_zone_and_never_on_a_weekend() {
     let shop = offering().await;
     shop.set_profile(json!({ "time_zone": "Europe/Berlin" })).await;
     let ann = shop.person("ann").await;
@@ -313,7 +313,7 @@ async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_ma
 }
 
 #[tokio::test]
-async fn the_acknowledgement_says_that_waiting_statements_do_not_add_up() {
+async fn the_mail_for_a_second_pending_withdrawal_says_that_the_highest_quantity_counts() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -85,7 +85,7 @@ async fn links_that_wait_behind_a_slow_one_keep_their_units_and_raise_an_alarm()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_shop_that_is_down_holds_no_unit_for_ever() {
+async fn orders_still_expire_while_the_other_shop_is_down() {
     let pair = Pair::start().await;
     let orders = expire_with(&pair, 8, Fault::Page(502)).await;
     eventually(async || {

@@ -30,7 +30,7 @@ async fn a_buyer_who_approves_at_the_bank_just_after_the_deadline_keeps_the_unit
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_that_outlasts_the_grace_period_is_flagged_and_no_mail_denies_it() {
+async fn a_payment_still_pending_after_the_grace_period_is_flagged_and_the_buyer_is_warned() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -70,7 +70,7 @@ async fn a_cancellation_does_not_wait_for_the_bank_and_staff_can_close_its_revie
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_authorised_card_keeps_its_unit_for_seven_days_and_is_no_transfer() {
+async fn a_card_authorisation_holds_the_unit_for_seven_days_and_is_not_treated_as_a_transfer() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -115,7 +115,7 @@ async fn a_hold_is_labeled_transfer_for_a_bank_transfer_and_other_for_a_cheque()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_gateways_fee_does_not_cancel_the_order_under_its_buyer() {
+async fn a_gateway_fee_added_during_payment_opens_a_review_instead_of_canceling_the_order() {
     let pair = Pair::start().await;
     let (order, id) = pair.at_the_form(&pair.shop.person("ann").await).await;
     pair.woo.books().finish(id, Gateway::AtBank);
@@ -183,7 +183,7 @@ async fn a_buyer_whose_new_address_interrupts_their_payment_is_warned_before_the
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_late_payment_in_a_sale_that_was_called_off_is_promised_only_a_refund() {
+async fn a_buyer_who_pays_after_the_sale_was_called_off_is_promised_a_refund_and_not_the_goods() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

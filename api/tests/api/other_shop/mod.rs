@@ -201,7 +201,8 @@ async fn the_other_shop_handles_payment_shipping_and_refunds() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_before_or_during_the_closing_keeps_the_unit_and_a_later_one_is_flagged() {
+async fn a_payment_made_before_its_link_finishes_closing_keeps_the_unit_and_a_late_one_is_flagged()
+{
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -271,7 +272,7 @@ async fn an_address_change_closes_the_old_payment_link_before_a_new_one_is_creat
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_at_a_link_with_the_old_address_sells_the_order_and_opens_a_review() {
+async fn paying_through_a_link_with_an_outdated_address_marks_the_order_paid_and_opens_a_review() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -426,7 +427,7 @@ async fn the_checkout_setting_needs_level_4_and_a_valid_value() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_4_keeps_its_rules_but_recognizes_a_plugins_custom_status() {
+async fn level_4_has_no_transfer_holds_but_recognizes_a_plugins_custom_status() {
     let pair = Pair::start_at(Level::FOURTH, None).await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

@@ -96,7 +96,7 @@ async fn a_refused_connection_explains_how_to_fix_the_other_shop() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn plain_permalinks_warnings_of_plugins_and_a_page_cache_do_no_harm() {
+async fn checkout_works_despite_plain_permalinks_php_warnings_and_a_page_cache() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     for (is_plain, output) in

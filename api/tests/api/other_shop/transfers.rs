@@ -8,7 +8,7 @@ fn awaited() -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_transfer_gets_no_second_link_and_ends_at_the_deadline_by_default() {
+async fn a_pending_transfer_blocks_a_second_payment_link_and_expires_at_the_deadline_by_default() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

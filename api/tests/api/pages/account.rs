@@ -11,7 +11,7 @@ use crate::clock::advance;
 use crate::site::{Site, path};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_address_changes_with_the_password_and_a_code() {
+async fn changing_the_email_address_requires_the_password_and_a_mailed_code() {
     let site = shop().await;
     let mut browser = Browser::new(&site);
     let new = "lee@example.com";

@@ -73,7 +73,7 @@ async fn three_hundred_buyers_sign_in_and_buy_although_some_mistype() {
 
 /// Regression test: repeats used up the allowance of the address, and 99 of 300 got no code.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_hundred_buyers_get_in_although_each_asks_three_times() {
+async fn three_hundred_buyers_on_one_ip_address_sign_in_although_each_requests_three_codes() {
     let (site, _) = shop(RateLimits::default()).await;
     let asking = stream::iter(0..BUYERS).for_each_concurrent(AT_ONCE, async |number| {
         let body = json!({ "email": email(number) });
@@ -95,7 +95,7 @@ async fn three_hundred_buyers_get_in_although_each_asks_three_times() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn neither_a_stranger_nor_an_impatient_buyer_uses_up_the_orders_of_an_address() {
+async fn forged_tokens_and_one_buyers_retries_do_not_use_up_the_order_limit_of_a_shared_ip() {
     let hourly = |count| Some(Rate::new(count, Duration::from_hours(1)));
     let limits =
         RateLimits { purchase_ip: hourly(4), purchase_account: hourly(2), ..RateLimits::default() };
@@ -129,7 +129,7 @@ async fn a_signed_in_buyer_can_still_read_when_their_ip_address_is_rate_limited(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
+async fn token_refreshes_are_rate_limited_per_session_and_forged_ones_per_ip_address() {
     let auth_ip = Some(Rate::new(6, Duration::from_hours(24)));
     let (site, _) = shop(RateLimits { auth_ip, auth_account: None, ..RateLimits::default() }).await;
     signed_up(&site, &email(0)).await;
@@ -156,7 +156,7 @@ async fn renewals_are_counted_by_session_and_forged_ones_by_address() {
 
 /// Regression test: one student's script locked the whole campus out for an hour.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_script_that_repeats_one_request_leaves_its_neighbours_their_codes() {
+async fn a_script_that_repeats_one_request_does_not_block_sign_in_codes_for_others_on_its_ip() {
     let sign_in_ip = Some(Rate::new(63, Duration::from_hours(24)));
     let (site, _) = shop(RateLimits { sign_in_ip, ..RateLimits::default() }).await;
     let ask = async |email: &str| {

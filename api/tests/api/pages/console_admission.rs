@@ -84,7 +84,7 @@ async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edit_changes_one_part_of_the_opening_and_keeps_the_rest() {
+async fn editing_one_opening_setting_of_a_sale_keeps_the_others() {
     let stripe = Provider::stripe().await;
     let mut options = stripe.options();
     options.stripe.limits.rate = 80;

@@ -42,7 +42,7 @@ async fn only_the_selected_orders_ship_and_the_result_names_those_that_were_left
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_slip_has_the_units_that_are_left_and_no_note_and_its_second_print_is_a_copy() {
+async fn a_packing_slip_omits_refunded_units_and_staff_notes_and_a_reprint_is_marked_as_a_copy() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 2)]).await;
@@ -78,7 +78,7 @@ async fn selecting_all_leaves_out_an_order_that_was_placed_after_the_list_was_sh
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_slips_are_printed_again_and_the_couriers_file_asks_before_it_repeats_an_order() {
+async fn slips_can_be_reprinted_and_exporting_an_order_to_the_courier_again_needs_confirmation() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 1)]).await;

@@ -137,7 +137,7 @@ async fn correcting_a_phone_number_does_not_undo_the_buyers_new_street() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edit_that_is_sent_again_keeps_the_colleagues_change() {
+async fn resubmitting_a_product_edit_after_a_conflict_keeps_the_colleagues_change() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 5, json!({})).await;
@@ -157,7 +157,7 @@ async fn an_edit_that_is_sent_again_keeps_the_colleagues_change() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_profile_that_is_sent_again_keeps_the_colleagues_change() {
+async fn a_profile_conflict_shows_the_form_again_with_the_colleagues_change_and_the_typed_text() {
     let site = shop().await;
     edit(&site, "/v1/admin/shop", json!({ "name": "Lamps" })).await;
     let mut admin = staff(&site, Role::Admin);

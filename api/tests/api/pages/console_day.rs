@@ -170,7 +170,7 @@ async fn the_profile_forms_save_texts_and_keep_the_tax_rate_of_a_shipping_rule()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drop_without_a_parcel_has_its_variants_sorted() {
+async fn staff_can_reorder_the_variants_of_a_drop_that_needs_no_shipping() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     browser.open("/console/products").await;

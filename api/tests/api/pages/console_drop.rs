@@ -44,7 +44,7 @@ fn stocked(variants: &Value) -> Vec<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_form_makes_a_drop_that_is_run_and_refunded_by_size() {
+async fn one_form_creates_a_drop_with_sizes_whose_orders_staff_can_manage_and_refund() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     browser.open("/console/drops/new").await;
@@ -123,7 +123,7 @@ async fn a_refused_drop_creates_nothing_and_keeps_what_was_typed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drop_that_is_cut_off_or_sent_twice_is_created_once() {
+async fn an_interrupted_or_resubmitted_drop_form_creates_the_drop_only_once() {
     let site = shop().await;
     let mut first = in_berlin(&site).await;
     let mut second = staff(&site, Role::Admin);

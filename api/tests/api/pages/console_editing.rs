@@ -189,7 +189,7 @@ async fn an_open_sale_accepts_a_new_time_to_pay_and_variant_but_new_prices_only_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draw_with_entries_is_put_off_and_its_check_says_so() {
+async fn a_draw_with_entries_can_be_postponed_and_its_verification_page_says_so() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
@@ -216,7 +216,7 @@ async fn a_draw_with_entries_is_put_off_and_its_check_says_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_drop_asks_for_the_time_to_pay_and_gives_a_draw_longer() {
+async fn the_new_drop_form_takes_a_time_to_pay_and_defaults_to_12_hours_for_a_draw() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let opens_at = site.instant(HOUR_MS);

@@ -111,7 +111,7 @@ async fn an_admin_calls_a_sale_off_and_every_page_says_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draw_that_is_called_off_before_its_opening_promises_no_turn() {
+async fn the_waiting_room_of_a_called_off_draw_promises_no_mail_and_offers_no_quantity_change() {
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 2).await;

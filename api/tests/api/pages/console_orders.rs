@@ -101,7 +101,7 @@ async fn money_goes_back_only_after_a_confirmation_and_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_more_goes_back_than_was_confirmed() {
+async fn a_refund_is_refused_if_the_order_changed_after_its_confirmation_page_was_shown() {
     let site = shop().await;
     let (order, sale, page) = paid_lamps(&site, 2).await;
     let refunds = format!("{page}/refunds");

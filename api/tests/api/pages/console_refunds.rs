@@ -85,7 +85,7 @@ async fn staff_choose_whether_canceled_units_are_sold_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refund_scraps_what_nobody_reported_as_delivered() {
+async fn a_refund_scraps_shipped_units_unless_their_delivery_was_confirmed() {
     let site = shop().await;
     let mut support = staff(&site, Role::Support);
     edit(&site, "/v1/admin/settings", json!({ "deliver_after_seconds": 60 })).await;

@@ -271,7 +271,7 @@ async fn a_buyer_can_join_the_waitlist_of_a_sold_out_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn guessed_passwords_do_not_keep_an_owner_out_of_their_browser() {
+async fn password_guessing_by_others_does_not_lock_the_owner_out_on_a_known_browser() {
     let site = shop().await;
     let mut browser = Browser::new(&site);
     browser.sign_up("kim@example.com").await;

@@ -184,7 +184,7 @@ async fn a_form_with_a_bad_number_orders_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cancelling_asks_first_even_from_a_page_that_was_unpaid() {
+async fn canceling_needs_a_new_confirmation_if_the_order_was_paid_after_the_page_was_loaded() {
     let site = shop().await;
     let mut browser = Browser::of_customer(&site, 1);
     let order = browser.buy(&site.product("Ticket", 2).await, "2").await;
@@ -242,7 +242,7 @@ async fn the_address_changes_until_the_order_is_shipped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_return_is_confirmed_withdrawn_rejected_and_refunded_as_promised() {
+async fn the_order_page_follows_a_return_through_request_withdrawal_rejection_and_refund() {
     let site = shop().await;
     let terms = json!({ "no_shipping": false, "returnable": false, "ships_from": "2099-03-01" });
     let lamp = lamp(&site).await;

@@ -62,7 +62,7 @@ async fn the_link_creates_the_admin_once_and_leads_to_the_checklist() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_whole_and_fresh_token_of_this_cluster_works_and_for_one_admin() {
+async fn only_a_valid_unexpired_setup_token_of_this_cluster_works_and_it_creates_one_admin() {
     let options = ApiOptions {
         test_clock: true,
         setup_url: Some("https://shop.example".into()),

@@ -422,7 +422,7 @@ async fn one_field_changes_the_pictures_of_all_sizes_of_a_colour() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_4_has_the_grid_without_pictures_and_a_drop_may_have_only_colours() {
+async fn at_level_4_the_variant_grid_has_no_pictures_and_accepts_colours_without_sizes() {
     let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
     let mut admin = staff(&site, Role::Admin);
     admin.open("/console/drops/new").await;

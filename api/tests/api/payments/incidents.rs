@@ -104,7 +104,7 @@ async fn a_prevented_dispute_holds_back_shipping_unless_its_case_type_is_block()
 }
 
 #[tokio::test]
-async fn thin_events_pay_an_order_and_stop_its_parcel() {
+async fn stripe_thin_events_mark_an_order_as_paid_and_report_a_dispute() {
     let shop = Shop::start().await;
     let buyer = shop.authorized("stripe").await;
     for event in shop.stripe.take_events() {

@@ -174,7 +174,7 @@ async fn a_forged_callback_triggers_only_a_lookup_and_does_not_mark_the_order_pa
 }
 
 #[tokio::test]
-async fn money_of_a_canceled_order_goes_back() {
+async fn an_order_canceled_by_staff_is_refunded_once() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "ok").await.is(201);

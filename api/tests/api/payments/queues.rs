@@ -33,7 +33,7 @@ async fn a_slow_provider_gets_many_calls_at_once() {
 }
 
 #[tokio::test]
-async fn our_own_backlog_costs_no_buyer_their_units() {
+async fn no_order_expires_while_its_confirmation_waits_in_our_provider_queue() {
     let shop = Shop::start_with(|options| options.toss.limits.concurrency = 2, |it| it).await;
     // This tests our deadline only. Toss itself refuses a confirmation after 10 minutes.
     shop.toss.stop_clock(shop.site.node.log_time().get() / 1000);

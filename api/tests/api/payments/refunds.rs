@@ -331,7 +331,7 @@ async fn our_own_refund_is_not_taken_for_one_from_the_dashboard() {
 
 /// Toss needs the buyer's bank account for that, which the shop does not have.
 #[tokio::test]
-async fn the_refund_of_a_deposit_fails_and_is_owed_until_it_is_made_in_the_dashboard() {
+async fn a_virtual_account_refund_fails_and_stays_owed_until_it_is_made_in_the_toss_dashboard() {
     let shop = start().await;
     let buyer = shop.authorized("toss").await;
     shop.toss.books(|books| {
@@ -419,7 +419,7 @@ async fn a_slow_refund_keeps_its_idempotency_key() {
 }
 
 #[tokio::test]
-async fn a_refund_that_toss_is_busy_with_has_not_failed() {
+async fn an_already_processing_error_from_toss_does_not_fail_a_refund() {
     let shop = start().await;
     let buyer = shop.paid("toss").await;
     shop.toss.fails(Operation::Refund, 0, Fault::Refuse(400, "ALREADY_PROCESSING_REQUEST"));

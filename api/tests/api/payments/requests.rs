@@ -192,7 +192,7 @@ async fn the_webhook_of_an_earlier_intent_does_not_use_up_an_attempt() {
 }
 
 #[tokio::test]
-async fn a_virtual_account_is_closed_at_toss() {
+async fn a_toss_virtual_account_payment_is_declined_and_canceled() {
     for fault in [Fault::Delay(0), Fault::DropBefore, Fault::DropAfter, Fault::FailBefore] {
         let shop = Shop::start().await;
         let buyer = shop.authorized("toss").await;

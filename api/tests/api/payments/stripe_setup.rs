@@ -119,7 +119,7 @@ async fn a_webhook_that_does_not_arrive_is_a_warning_until_an_event_comes() {
 }
 
 #[tokio::test]
-async fn stripe_gets_the_order_number_and_only_for_automatic_methods_the_address() {
+async fn stripe_always_gets_the_order_number_but_the_address_only_with_automatic_methods() {
     let shop = without_stripe().await;
     for methods in ["card", "automatic"] {
         let saved = set(&shop.site, "stripe", &settings(&shop, &json!({ "methods": methods })))
@@ -161,7 +161,7 @@ async fn stripe_gets_the_order_number_and_only_for_automatic_methods_the_address
 }
 
 #[tokio::test]
-async fn methods_must_be_known_belong_to_stripe_and_need_level_6() {
+async fn the_payment_methods_setting_needs_a_known_value_the_stripe_provider_and_level_6() {
     let shop = without_stripe().await;
     for (name, methods) in [("stripe", "paypal"), ("toss", "automatic")] {
         let change = if name == "stripe" {

@@ -173,7 +173,7 @@ async fn an_optional_idempotency_key_does_not_break_previously_valid_requests() 
 }
 
 #[tokio::test]
-async fn wrong_passwords_are_counted_even_under_one_key() {
+async fn wrong_passwords_are_throttled_even_with_the_same_idempotency_key() {
     let Fixture { shop, token, .. } = Fixture::new().await;
     for attempt in 0..30 {
         let body = json!({ "name": "a", "scopes": ["orders:read"], "current_password": format!("guess {attempt}") });

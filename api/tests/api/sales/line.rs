@@ -45,7 +45,7 @@ async fn a_new_cluster_allows_one_draw_entry_per_mailbox_by_default() {
 }
 
 #[tokio::test]
-async fn a_draw_that_is_put_off_keeps_its_entries_and_stays_public_when_it_is_withdrawn() {
+async fn a_postponed_draw_keeps_its_entries_and_stays_public_if_its_product_becomes_a_draft() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -74,7 +74,7 @@ async fn a_draw_that_is_put_off_keeps_its_entries_and_stays_public_when_it_is_wi
 }
 
 #[tokio::test]
-async fn a_line_stays_when_its_product_is_withdrawn() {
+async fn waitlist_entries_are_kept_when_their_product_becomes_a_draft() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -90,7 +90,7 @@ async fn a_line_stays_when_its_product_is_withdrawn() {
 }
 
 #[tokio::test]
-async fn losers_hear_that_all_is_sold_and_that_the_sale_has_closed() {
+async fn waitlisted_buyers_are_mailed_when_the_sale_sells_out_and_when_it_closes() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -129,7 +129,7 @@ async fn a_blocked_buyer_is_mailed_when_their_waitlist_entry_is_dropped() {
 }
 
 #[tokio::test]
-async fn a_buyer_lowers_the_quantity_of_a_place() {
+async fn a_buyer_can_lower_the_quantity_of_a_waitlist_entry_but_not_raise_it() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

@@ -36,8 +36,7 @@ async fn are_told_their_places(others: &[Person<'_>]) {
 }
 
 #[tokio::test]
-async fn those_not_drawn_hear_their_place_once_the_winner_has_committed_and_never_that_it_is_sold_out()
- {
+async fn draw_losers_are_mailed_their_position_once_the_winner_commits_and_get_no_sold_out_mail() {
     let shop = Shop::start().await;
     let (_, (winner, order), others) = drawn(&shop).await;
     winner.mail().await.says(&["You won the draw"]);
@@ -62,7 +61,7 @@ async fn mails_to_losing_entrants_wait_at_most_two_hours_for_the_winner_to_commi
 }
 
 #[tokio::test]
-async fn without_line_mails_those_not_drawn_get_nothing() {
+async fn draw_losers_get_no_mail_when_the_line_mails_setting_is_off() {
     let shop = Shop::start().await;
     shop.set(json!({ "line_mails": false })).await.is(200);
     let (_, (_, order), others) = drawn(&shop).await;
@@ -93,7 +92,7 @@ async fn joining_a_waitlist_for_a_reservation_is_confirmed_by_mail() {
 }
 
 #[tokio::test]
-async fn the_holder_of_a_reminder_hears_of_three_changes_of_plan_and_no_more() {
+async fn a_buyer_with_a_reminder_is_mailed_about_at_most_three_changes_to_the_sale() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;

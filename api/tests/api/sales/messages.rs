@@ -5,7 +5,7 @@ use firstcome_domain::Role;
 use crate::scenario::*;
 
 #[tokio::test]
-async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
+async fn a_staff_message_is_mailed_once_to_each_recipient_with_its_html_escaped() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

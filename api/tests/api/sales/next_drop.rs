@@ -15,7 +15,7 @@ async fn public(shop: &Shop, list: &str, object: &Value, rest: &str) -> Reply {
 }
 
 #[tokio::test]
-async fn two_rounds_of_a_pre_order_keep_their_own_days_in_orders_mails_exports_and_timers() {
+async fn two_sales_of_a_pre_order_keep_their_own_shipping_dates_in_orders_mails_and_exports() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "delivery_time": "2 to 4 days" })).await;
     shop.set(json!({ "ship_after_seconds": DAY })).await.is(200);
@@ -177,7 +177,7 @@ async fn a_draft_sale_changes_nothing_for_the_public_until_it_is_published() {
 }
 
 #[tokio::test]
-async fn a_new_sale_has_a_warning_for_each_likely_mistake_and_keeps_the_defaults() {
+async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
     for level in [Level::FIFTH, Level::KNOWN] {
         let shop = Shop::at(level).await;
         let only = async || shop.lamp(json!({ "sale_only": true })).await;
@@ -272,7 +272,7 @@ async fn a_draft_that_is_never_published_leaves_no_units_and_no_terms_behind() {
 }
 
 #[tokio::test]
-async fn the_mail_about_a_new_day_names_each_item_that_moved_and_the_day_of_the_parcel() {
+async fn the_postponement_mail_lists_each_delayed_item_and_the_shipping_date_of_the_parcel() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let (parent, sizes) = shop.runner().await;

@@ -144,7 +144,7 @@ async fn a_discarded_draft_also_takes_back_the_units_that_it_got_later() {
 }
 
 #[tokio::test]
-async fn a_late_transfer_takes_a_unit_only_from_an_open_drop_that_can_spare_it() {
+async fn a_late_transfer_takes_a_unit_from_another_sale_only_if_it_is_open_and_nobody_waits() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -207,7 +207,7 @@ async fn an_exchange_can_take_its_size_from_the_next_drop_and_keeps_its_sale_and
 }
 
 #[tokio::test]
-async fn an_exchange_for_a_size_that_only_the_next_drop_has_stays_in_its_own_drop() {
+async fn an_order_exchanged_for_a_size_from_the_next_drop_still_belongs_to_its_original_sale() {
     for is_closed in [false, true] {
         let shop = Shop::start().await;
         let ann = shop.person("ann").await;
@@ -242,7 +242,7 @@ async fn an_exchange_for_a_size_that_only_the_next_drop_has_stays_in_its_own_dro
 }
 
 #[tokio::test]
-async fn an_order_keeps_the_pick_up_that_its_buyer_saw_even_from_before_the_upgrade() {
+async fn an_order_keeps_the_pickup_instructions_that_its_buyer_saw_even_across_an_upgrade() {
     let shop = Shop::at(Level::SIXTH).await;
     shop.set_profile(json!({ "pickup_instructions": "Market" })).await;
     let ann = shop.person("ann").await;

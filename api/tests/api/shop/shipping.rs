@@ -109,7 +109,7 @@ async fn a_new_address_changes_the_fee_only_before_the_payment() {
 }
 
 #[tokio::test]
-async fn a_changed_total_voids_the_payment_and_the_last_refund_has_the_fee() {
+async fn a_changed_total_voids_the_payment_and_refunding_the_last_unit_includes_shipping() {
     let shop = Shop::start().await;
     let rules = [("KR", 3_000), ("JP", 9_000)]
         .map(|(it, fee)| json!({ "countries": [it], "fee": won(fee) }));

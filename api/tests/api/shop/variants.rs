@@ -132,7 +132,7 @@ async fn wrong_variants_are_refused_by_field() {
 }
 
 #[tokio::test]
-async fn one_limit_holds_over_all_sizes() {
+async fn the_per_customer_limit_applies_across_all_sizes() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(2, 1).await;
     let variants = json!([
@@ -156,7 +156,7 @@ async fn one_limit_holds_over_all_sizes() {
 }
 
 #[tokio::test]
-async fn each_size_has_its_own_line_and_all_share_one_window() {
+async fn each_size_has_its_own_stock_and_all_share_the_limit_and_state_of_the_sale() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(1, 3).await;
     let own = path(&sale, "/v1/sales", "");

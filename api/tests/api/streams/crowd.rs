@@ -33,7 +33,7 @@ async fn closed_after(site: &Site, path: &str, headers: &str) -> Reply {
 }
 
 #[tokio::test]
-async fn watchers_get_half_of_the_connections_and_staff_have_their_own() {
+async fn public_streams_get_at_most_half_of_the_connections_and_staff_streams_have_their_own() {
     let site = small_site().await;
     let sale = site.sale(5, 1).await;
     let events = path(&sale, "/v1/sales", "/events");
@@ -63,7 +63,7 @@ async fn watchers_get_half_of_the_connections_and_staff_have_their_own() {
 
 /// Story: a closed tab kept its stream until the second heartbeat could not be sent.
 #[tokio::test]
-async fn a_watcher_who_leaves_makes_room_without_a_heartbeat() {
+async fn a_disconnected_client_frees_its_stream_without_waiting_for_a_heartbeat() {
     let site = small_site().await;
     let events = path(&site.sale(5, 1).await, "/v1/sales", "/events");
     let mut watcher = Listener::open(&site, &events, "").await;

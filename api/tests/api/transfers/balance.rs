@@ -89,7 +89,7 @@ async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
 }
 
 #[tokio::test]
-async fn a_reinstated_order_is_paid_by_the_money_that_its_expired_order_owed() {
+async fn a_reinstated_order_is_paid_with_the_late_transfer_for_its_expired_order() {
     for (amount, surplus) in [(18_000, 0), (20_000, 2_000)] {
         let shop = bank_shop().await;
         let ann = shop.person("ann").await;

@@ -117,7 +117,7 @@ async fn the_checklist_warns_if_buyers_have_less_than_a_day_to_pay_by_transfer()
 }
 
 #[tokio::test]
-async fn each_payment_and_refund_has_its_day_and_its_tax_country() {
+async fn each_exported_payment_and_refund_has_its_date_and_tax_country() {
     let shop = bank_shop().await;
     shop.set_profile(json!({ "time_zone": "Asia/Seoul" })).await;
     let ann = shop.person("ann").await;

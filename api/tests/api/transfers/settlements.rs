@@ -47,7 +47,7 @@ async fn settle(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn settlements_announce_the_whole_amount_and_a_duplicate_while_transfers_keep_their_events() {
+async fn settlements_emit_one_event_for_the_full_amount_while_transfers_report_a_surplus_apart() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -84,7 +84,7 @@ async fn settlements_announce_the_whole_amount_and_a_duplicate_while_transfers_k
 }
 
 #[tokio::test]
-async fn only_the_first_refund_that_equals_a_settlements_surplus_adds_nothing_to_the_amount_owed() {
+async fn only_the_first_refund_equal_to_a_settlement_surplus_is_counted_as_repaying_it() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -145,7 +145,7 @@ async fn the_profile_can_require_a_phone_number_for_new_addresses_orders_and_ent
 }
 
 #[tokio::test]
-async fn a_delivery_counts_from_its_time_and_reopens_an_order_only_within_the_new_period() {
+async fn the_return_window_starts_at_the_reported_delivery_time_and_can_reopen_a_final_order() {
     let shop = Shop::start().await;
     let timers = json!({ "deliver_after_seconds": 2 * DAY, "return_window_seconds": 14 * DAY, "ship_after_seconds": null });
     shop.set(timers).await.is(200);
@@ -185,7 +185,7 @@ async fn a_delivery_counts_from_its_time_and_reopens_an_order_only_within_the_ne
 }
 
 #[tokio::test]
-async fn a_couriers_file_skips_return_labels_and_other_shops_but_not_a_typing_error() {
+async fn a_shipment_import_skips_return_labels_and_other_shops_orders_but_refuses_a_typo() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -159,7 +159,7 @@ async fn staff_assign_lines_and_choose_between_reinstating_and_paying_back() {
 }
 
 #[tokio::test]
-async fn an_old_number_pays_the_order_that_reinstated_it() {
+async fn a_transfer_that_quotes_an_expired_orders_number_pays_the_reinstated_order() {
     let shop = bank_shop().await;
     let old = unpaid_orders(&shop, &shop.lamp(json!({})).await, 1).await.remove(0);
     advance(&shop.site, 5 * DAY).await;
@@ -228,7 +228,7 @@ async fn awaited_transfers_come_in_pages() {
 }
 
 #[tokio::test]
-async fn a_recorded_line_with_a_respelled_payer_is_flagged_even_if_reassigned_or_reversed() {
+async fn a_recorded_statement_line_with_a_respelled_payer_is_flagged_as_a_possible_duplicate() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 3).await;
     let [quoted, meant, reversed] = [0, 1, 2].map(|at| number(&orders[at]));
@@ -245,8 +245,7 @@ async fn a_recorded_line_with_a_respelled_payer_is_flagged_even_if_reassigned_or
 }
 
 #[tokio::test]
-async fn money_that_the_bank_may_have_taken_back_and_a_date_long_before_the_order_are_pointed_out()
-{
+async fn a_statement_import_flags_possible_reversals_and_transfers_dated_long_before_the_order() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 2).await;
     let [returned, early] = [0, 1].map(|at| number(&orders[at]));

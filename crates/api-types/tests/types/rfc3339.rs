@@ -32,7 +32,7 @@ fn any_offset_is_read() {
 }
 
 #[test]
-fn a_date_is_a_day_of_the_calendar() {
+fn only_valid_yyyy_mm_dd_dates_are_parsed() {
     assert_eq!(parse_date("2028-02-29").map(format_date).as_deref(), Some("2028-02-29"));
     for bad in ["", "2027-02-29", "2027-3-1", "01.03.2027", "2027-03-01T00:00:00Z"] {
         assert_eq!(parse_date(bad), None, "{bad}");
@@ -40,7 +40,7 @@ fn a_date_is_a_day_of_the_calendar() {
 }
 
 #[test]
-fn other_texts_are_refused() {
+fn times_that_are_not_rfc_3339_or_are_before_1970_are_refused() {
     for bad in ["", "now", "2026-11-22", "2026-11-22T01:00:00", "1969-12-31T23:59:59Z"] {
         assert_eq!(parse(bad), None, "{bad}");
     }

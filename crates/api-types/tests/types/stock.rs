@@ -12,7 +12,7 @@ fn pool(available: u64, sold: u64) -> Pool {
 }
 
 #[test]
-fn disclosure_hides_numbers() {
+fn bucketed_and_hidden_disclosure_omit_the_stock_counts() {
     let shown = |disclosure, pool: &Pool| {
         serde_json::to_value(StockBody::sale(pool, disclosure, Some(Phase::Open))).unwrap()
     };

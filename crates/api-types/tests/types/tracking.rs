@@ -3,7 +3,7 @@
 use firstcome_api_types::tracking::*;
 
 #[test]
-fn only_a_known_carrier_and_a_plain_number_make_a_link() {
+fn a_tracking_link_needs_a_known_carrier_and_a_plain_tracking_number() {
     assert_eq!(
         url(Some("UPS Ground"), "1Z 999-A").unwrap(),
         "https://www.ups.com/track?tracknum=1Z999A"

@@ -7,7 +7,7 @@ use firstcome_domain::payment::Provider;
 use serde_json::{from_value, json};
 
 #[test]
-fn a_word_of_a_later_release_is_read_and_kept() {
+fn unknown_enum_values_from_a_later_release_are_accepted() {
     let status: OrderStatus = from_value(json!("beamed_up")).unwrap();
     assert_eq!(json!([status, OrderStatus::Paid]), json!(["beamed_up", "paid"]));
     let codes: [Code; 2] = from_value(json!(["sold_out", "too_cheap"])).unwrap();

@@ -59,7 +59,7 @@ fn an_address_may_not_exceed_the_size_limit_of_a_sealed_value() {
 }
 
 #[test]
-fn an_id_names_one_address_of_a_customer() {
+fn address_ids_are_unique_per_customer() {
     let mut shop = Shop::empty();
     let first = address_in(shop.done(customer(1), save(1, 3)));
     assert_eq!((first.is_default, first.row.version), (true, 1));
@@ -72,7 +72,7 @@ fn an_id_names_one_address_of_a_customer() {
 }
 
 #[test]
-fn a_change_of_another_version_is_refused() {
+fn an_address_change_with_a_stale_version_is_refused() {
     let mut shop = Shop::empty();
     shop.done(customer(1), save(1, 3));
     shop.done(customer(1), save(2, 3));
@@ -110,7 +110,7 @@ fn the_default_address_changes_in_one_log_entry() {
 }
 
 #[test]
-fn a_repeat_with_its_key_saves_no_second_address() {
+fn a_retry_with_the_same_idempotency_key_saves_no_second_address() {
     let mut shop = Shop::empty();
     let first = shop.ask_with_key(customer(1), key(1, 1), save(1, 3));
     shop.done(customer(1), change(1, 1, 4, false));
@@ -237,7 +237,7 @@ impl Model {
 /// Two customers race for defaults with the same ids, in every order the log may put it.
 /// `Shop::ask` checks after each entry that each of them has exactly one.
 #[test]
-fn there_is_one_default_after_any_sequence() {
+fn a_customer_has_exactly_one_default_address_after_any_sequence_of_changes() {
     let config = Config { failure_persistence: None, ..Config::default() };
     let property = |operations: Vec<(u128, Operation)>| {
         let mut shop = Shop::empty();

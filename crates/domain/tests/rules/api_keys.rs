@@ -44,7 +44,7 @@ fn shop_of(role: Role) -> Shop {
 }
 
 #[test]
-fn a_key_has_its_scopes_as_long_as_its_owner_has_them() {
+fn an_api_key_loses_the_scopes_that_its_owner_loses() {
     let mut shop = shop_of(Role::Operator);
     let wanted = [Permission::OrdersAct, Permission::SalesWrite];
     shop.done(ADMIN, Action::ApiKeyCreate(create(1, &wanted)));
@@ -88,7 +88,7 @@ fn a_key_cancels_the_orders_of_others_only_with_the_scope_for_it() {
 }
 
 #[test]
-fn a_key_ends_when_it_is_revoked_or_its_time_is_over() {
+fn an_api_key_stops_working_when_it_is_revoked_or_expires() {
     let mut shop = shop_of(Role::Operator);
     for id in [1, 2] {
         shop.done(ADMIN, Action::ApiKeyCreate(create(id, &[Permission::SalesWrite])));
@@ -114,7 +114,7 @@ fn a_key_ends_when_it_is_revoked_or_its_time_is_over() {
 }
 
 #[test]
-fn what_a_program_does_is_in_the_audit_log_with_its_key() {
+fn the_audit_log_records_which_api_key_performed_an_action() {
     let mut shop = shop_of(Role::Operator);
     shop.done(ADMIN, Action::ApiKeyCreate(create(1, &[Permission::SalesWrite])));
     shop.done(program(1), pause(SALE));
@@ -126,7 +126,7 @@ fn what_a_program_does_is_in_the_audit_log_with_its_key() {
 }
 
 #[test]
-fn a_key_is_refused_that_could_do_too_much_or_last_too_long() {
+fn an_api_key_with_invalid_scopes_or_too_long_a_lifetime_is_refused() {
     let mut shop = shop_of(Role::Operator);
     let right = create(1, &[Permission::OrdersRead]);
     let net = |prefix| Network { address: IpAddr::V4(Ipv4Addr::LOCALHOST), prefix };

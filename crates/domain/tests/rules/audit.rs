@@ -21,7 +21,7 @@ fn log(shop: &Shop) -> Vec<(u128, String, String)> {
 }
 
 #[test]
-fn staff_are_in_the_log_with_what_they_did_and_customers_are_not() {
+fn the_audit_log_records_staff_actions_but_not_customer_actions() {
     let mut shop = Shop::with_sale(3);
     shop.order(1, S, 1);
     shop.cancel(1);
@@ -136,7 +136,7 @@ fn an_address_export_writes_one_audit_entry_with_its_filter_and_reason() {
 }
 
 #[test]
-fn a_repeat_with_its_key_is_one_entry() {
+fn a_retry_with_the_same_idempotency_key_writes_no_second_audit_entry() {
     let mut shop = Shop::with_sale(3);
     shop.order(1, S, 1);
     shop.ask_with_key(SUPPORT, key(1, 1), reveal(1, 40));

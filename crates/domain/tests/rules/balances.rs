@@ -369,7 +369,7 @@ fn money_received_is_revenue_plus_refunds_plus_what_is_owed() {
 
 /// A provider's notification that changes nothing must not invalidate a form that staff have open.
 #[test]
-fn a_lookup_at_the_provider_keeps_the_version_of_its_order() {
+fn a_provider_lookup_does_not_change_the_order_version() {
     let BankModel { mut shop, .. } = BankModel::new();
     shop.done(Actor::Node, captured(1, "card", TOTAL));
     let version = shop.row(1).row.version;

@@ -39,7 +39,7 @@ fn an_order_its_stock_usage_and_receipt_are_written_by_one_log_entry() {
 
 /// Rule D2.
 #[test]
-fn lines_are_summed_before_the_check() {
+fn lines_for_the_same_item_are_summed_before_limits_and_stock_are_checked() {
     let mut shop = Shop::with_sale(3);
     let twice = order_of(1, &[(S, 1), (S, 1)]);
     let limit = shop.refused(customer(1), twice);
@@ -98,7 +98,7 @@ fn every_refusal_has_code_and_ticket() {
 
 /// Rule D6.
 #[test]
-fn only_log_time_decides() {
+fn a_sale_opens_and_closes_by_log_time_only() {
     let mut shop = Shop::with_product();
     let ask = SaleCreate {
         opens_at: Millis::new(1_000),
@@ -123,7 +123,7 @@ fn only_log_time_decides() {
 
 /// Rule D7.
 #[test]
-fn hold_ends_exactly_once() {
+fn a_hold_expires_exactly_once_and_is_not_extended_by_retries() {
     let mut shop = Shop::with_sale(1);
     let pay_by = shop.order(1, S, 1).pay_by;
     for now in [1, MINUTE, PAY_WITHIN - 1] {
@@ -192,7 +192,7 @@ fn with_other_backlog() -> Shop {
 }
 
 #[test]
-fn an_overdue_own_hold_is_settled_behind_any_backlog() {
+fn a_buyers_overdue_hold_expires_before_their_next_order_despite_an_expiry_backlog() {
     let mut shop = with_other_backlog();
     assert_eq!(shop.code(customer(1), order_of(2, &[(S, 1)])), "done");
     assert_eq!(shop.row(1).status, Status::Expired);
@@ -201,7 +201,7 @@ fn an_overdue_own_hold_is_settled_behind_any_backlog() {
 }
 
 #[test]
-fn a_short_pool_expires_its_own_overdue_orders_behind_any_backlog() {
+fn a_pool_short_of_stock_expires_its_overdue_orders_despite_an_expiry_backlog() {
     let mut shop = with_other_backlog();
     assert_eq!(shop.code(customer(2), order_of(2, &[(S, 1)])), "done");
     assert_eq!(shop.row(1).status, Status::Expired);
@@ -238,14 +238,14 @@ fn with_overdue(products: u128) -> (Shop, Vec<PoolId>) {
 /// Story: all lines of an order shared the overdue holds that one log entry could end, so after an
 /// outage an order for units of several products was refused as sold out, although all were free.
 #[test]
-fn every_pool_that_an_order_names_is_settled() {
+fn an_order_expires_overdue_holds_in_every_pool_that_it_draws_from() {
     let (mut shop, pools) = with_overdue(3);
     let lines: Vec<_> = pools.into_iter().map(|pool| (pool, 60)).collect();
     assert_eq!(shop.code(customer(1), order_of(1, &lines)), "done");
 }
 
 #[test]
-fn nothing_is_decided_while_more_is_due_than_one_entry_can_settle() {
+fn an_order_gets_overloaded_until_retries_have_expired_enough_overdue_holds() {
     let (mut shop, pools) = with_overdue(20);
     let lines: Vec<_> = pools.into_iter().map(|pool| (pool, 60)).collect();
     let mut ask = || code(&shop.ask_with_key(customer(1), key(1, 1), order_of(1, &lines)));
@@ -258,14 +258,14 @@ fn nothing_is_decided_while_more_is_due_than_one_entry_can_settle() {
 /// Story: due orders with many lines used up what one entry may change, and a hold behind them was
 /// taken for live and paid.
 #[test]
-fn an_overdue_hold_is_not_paid_behind_any_backlog() {
+fn staff_cannot_mark_an_overdue_order_as_paid_even_if_its_expiry_is_still_queued() {
     let mut shop = with_backlog(30);
     assert_eq!(shop.code(STAFF, paid_outside(30)), "order_not_payable");
     assert_eq!(shop.row(30).status, Status::Expired);
 }
 
 #[test]
-fn a_sale_that_is_over_ends_behind_any_backlog() {
+fn a_sale_past_its_closing_time_is_closed_despite_a_timer_backlog() {
     let mut shop = with_other_backlog();
     let mut sale = shop.sale();
     (sale.closes_at, sale.due_at) = (Some(Millis::new(shop.now)), Some(Millis::new(shop.now)));
@@ -275,7 +275,7 @@ fn a_sale_that_is_over_ends_behind_any_backlog() {
 }
 
 #[test]
-fn a_return_window_is_over_at_its_end_behind_any_backlog() {
+fn a_return_after_the_return_window_is_refused_despite_a_timer_backlog() {
     let mut shop = with_backlog(60);
     shop.now = 0;
     shop.order(1_000, P, 1);
@@ -297,7 +297,7 @@ fn a_tick_clears_a_stray_timer_on_a_product() {
 }
 
 #[test]
-fn an_overdue_order_expires_before_it_is_paid_behind_any_backlog() {
+fn a_late_capture_does_not_pay_an_overdue_order_even_if_its_expiry_is_still_queued() {
     let mut shop = with_other_backlog();
     let order = shop.captured(1, "late", PRICE);
     assert_eq!((order.status, shop.units(S)), (Status::Expired, [1, 0, 0]));
@@ -388,7 +388,7 @@ fn a_declined_payment_ends_the_order() {
 
 /// Rule D13.
 #[test]
-fn unsettled_money_is_visible() {
+fn a_capture_after_expiry_is_shown_as_refund_pending() {
     let mut shop = Shop::with_sale(2);
     for id in 1..=2 {
         shop.order(id, S, 1);
@@ -477,7 +477,7 @@ fn the_largest_timer_driven_return_stays_within_the_change_limit_of_a_step() {
 }
 
 #[test]
-fn a_tick_handles_256_rows_and_another_command_32() {
+fn a_tick_expires_up_to_256_orders_and_any_other_command_up_to_32() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     for id in 1..=400 {
@@ -536,7 +536,7 @@ fn a_tick_deletes_old_receipts_and_events_in_bounded_steps() {
 }
 
 #[test]
-fn early_refusal_says_what_the_rules_would_say() {
+fn early_refusal_matches_the_refusal_that_the_full_rules_would_give() {
     let mut shop = Shop::with_sale(1);
     let ask = |id: u128| Command {
         actor: customer(id),
@@ -563,7 +563,7 @@ fn early_refusal_says_what_the_rules_would_say() {
 
 /// Units of a product come back when holds end, and when a sale that is over hands back its rest.
 #[test]
-fn early_refusal_of_general_stock_waits_for_whatever_is_due() {
+fn general_stock_is_not_refused_early_once_a_hold_is_due_to_expire() {
     let mut shop = Shop::with_product();
     shop.order(1, P, 10);
     let ask = Command::new(customer(2), order_of(2, &[(P, 1)]));
@@ -586,7 +586,7 @@ fn early_refusal_reports_sale_closed_from_the_closing_time_on() {
 }
 
 #[test]
-fn early_refusal_is_for_those_who_want_more_than_there_is() {
+fn early_refusal_applies_only_if_the_quantity_exceeds_the_available_stock() {
     let shop = Shop::with_product();
     let ask = |quantity| {
         let action = order_of(1, &[(P, quantity)]);
@@ -599,7 +599,7 @@ fn early_refusal_is_for_those_who_want_more_than_there_is() {
 /// Story: an order that a customer sent back gives its units to the pool of its sale when it is
 /// due, and the early check looked only at orders that were not paid for.
 #[test]
-fn early_refusal_waits_for_a_return_that_is_due() {
+fn a_sale_is_not_refused_early_once_a_return_is_due_to_restock_it() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.deliver(1);
@@ -626,7 +626,7 @@ fn early_refusal_ignores_due_timers_that_cannot_release_units_to_the_sale() {
 
 /// A log entry that decided would be stamped later than the rows are; but a clock ends no sale.
 #[test]
-fn early_refusal_takes_the_later_of_log_time_and_the_clock_but_closes_by_log_time() {
+fn early_refusal_uses_the_later_of_log_time_and_clock_but_only_log_time_closes_a_sale() {
     let mut shop = Shop::with_product();
     let opens_at = Millis::new(MINUTE);
     let closes_at = Some(Millis::new(2 * MINUTE));
@@ -693,7 +693,7 @@ fn the_ledger_attributes_a_hold_to_its_buyer_and_an_expiry_to_the_node() {
 }
 
 #[test]
-fn events_name_the_user_whose_command_did_something_and_else_the_node() {
+fn the_actor_of_an_event_is_the_user_whose_command_succeeded_and_otherwise_the_node() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;

@@ -97,7 +97,7 @@ fn roots_and_proofs_follow_rfc_9162_at_every_size() {
 }
 
 #[test]
-fn the_shuffle_is_a_permutation_that_runs_both_ways() {
+fn the_shuffle_is_an_invertible_permutation() {
     for entries in [0, 1, 2, 3, 257] {
         let shuffle = Shuffle::new([9; 32], entries);
         let mut places = shuffle.places();
@@ -110,7 +110,7 @@ fn the_shuffle_is_a_permutation_that_runs_both_ways() {
 }
 
 #[test]
-fn a_round_is_the_first_that_comes_six_seconds_after_the_opening() {
+fn a_draw_uses_the_first_beacon_round_at_least_six_seconds_after_the_opening() {
     let chain = Chain { public_key: Vec::new(), genesis: Millis::new(1_000), period_seconds: 3 };
     for (opens_at, round, comes_at) in [(1_000, 3, 7_000), (1_001, 4, 10_000), (4_000, 4, 10_000)] {
         assert_eq!(chain.round_for(Millis::new(opens_at)), round);
@@ -165,7 +165,7 @@ fn a_draw_accepts_only_the_announced_randomness_and_runs_only_once() {
 }
 
 #[test]
-fn at_level_2_the_first_entry_fixes_the_draw_and_its_opening() {
+fn at_level_2_the_draw_mode_and_opening_time_are_locked_after_the_first_entry() {
     let mut shop = with_draw(Shop::at(Level::SECOND), 1, fixture::local_draw());
     let put_off = |version, at| {
         Action::SaleUpdate(SaleUpdate {
@@ -235,7 +235,7 @@ fn the_variants_of_a_paced_sale_take_turns() {
 }
 
 #[test]
-fn a_long_walk_is_spread_over_log_entries() {
+fn skipping_many_withdrawn_draw_entries_is_spread_over_several_log_entries() {
     let mut shop = shop_with(1, fixture::local_draw());
     let mut ask = |id, action| {
         let command = Command::new(customer(id), action);
@@ -260,7 +260,7 @@ fn a_long_walk_is_spread_over_log_entries() {
 
 /// Rule W2.
 #[test]
-fn a_missing_leaf_and_a_wrong_count_are_found() {
+fn a_missing_draw_leaf_and_a_wrong_entry_count_are_detected() {
     let mut shop = shop_with(1, fixture::local_draw());
     enters(&mut shop, 1, 1);
     let right = draw(&shop);
@@ -276,7 +276,7 @@ fn a_missing_leaf_and_a_wrong_count_are_found() {
 /// The model is a list in the drawn order, from which the first entry that fits is taken.
 /// From level 3 on, units wait for a larger entry instead; `kept_places` checks that.
 #[test]
-fn random_draws_are_served_like_a_sorted_list() {
+fn random_draws_serve_entrants_in_the_same_order_as_a_simple_list_model() {
     let entrants = prop::collection::vec((1..=3_u32, prop::bool::weighted(0.2)), 1..14);
     let steps = prop::collection::vec((0..4_u8, 0..20_usize, 1..=3_u32), 0..14);
     let mut runner = TestRunner::new(Config { cases: 40, ..config() });

@@ -429,7 +429,7 @@ fn pausing_over_the_opening_and_adding_units_only_after_the_shuffle_are_interven
 }
 
 #[test]
-fn shipping_rules_do_not_concern_tickets_and_acts_are_bounded() {
+fn shipping_changes_are_no_intervention_for_tickets_and_at_most_100_interventions_are_kept() {
     let mut drop = collecting();
     let mut tried = Tried::default();
     tried.with(&mut drop, |it| product(it, |it| it.no_shipping = Some(true)), "item");
@@ -446,7 +446,7 @@ fn shipping_rules_do_not_concern_tickets_and_acts_are_bounded() {
 }
 
 #[test]
-fn an_edit_that_would_end_places_is_refused() {
+fn a_shipping_edit_that_would_invalidate_draw_entries_is_refused() {
     let mut drop = collecting();
     let in_euros =
         shipping(&drop, "DE", Money { amount: 490, currency: Currency::new("EUR").unwrap() });

@@ -323,7 +323,7 @@ fn a_removed_entrant_cannot_enter_again_and_the_outcome_outlasts_the_entries() {
 }
 
 #[test]
-fn only_a_list_that_is_frozen_at_level_3_has_an_outcome() {
+fn only_a_draw_frozen_at_level_3_or_later_has_an_outcome_report() {
     let mut old = Drop::collecting(Shop::at(Level::SECOND), 1, 3).throw();
     old.shop.done(ADMIN, raise_to(3));
     old.honest(remove(old.order[1]));
@@ -341,7 +341,7 @@ fn only_a_list_that_is_frozen_at_level_3_has_an_outcome() {
 }
 
 #[test]
-fn an_entrant_who_buys_another_size_is_over_the_limit_unless_staff_ordered_it() {
+fn buying_another_size_is_reported_as_over_the_limit_or_as_a_removal_if_staff_ordered_it() {
     for (is_by_staff, is_paid, fate) in [
         (false, false, Waiting),
         (false, true, OverLimit),
@@ -381,7 +381,7 @@ fn an_entrant_who_buys_another_size_is_over_the_limit_unless_staff_ordered_it() 
 
 /// Rule W3.
 #[test]
-fn wrong_sums_are_found() {
+fn a_draw_report_whose_totals_do_not_add_up_is_detected() {
     let mut drop = Drop::drawn(1, 1);
     let right = drop.outcome();
     let units = Units { added: 1, ..right.units };

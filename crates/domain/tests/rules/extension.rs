@@ -66,7 +66,7 @@ fn ask_of(id: u128) -> Action {
 }
 
 #[test]
-fn more_holds_of_a_sale_than_one_entry_writes_all_get_their_time() {
+fn extending_a_sale_reaches_all_holds_even_if_it_takes_several_log_entries() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 300)));
     shop.done(STAFF, Action::SaleCreate(sale_of(SALE, 290)));
@@ -132,7 +132,7 @@ fn index_of(id: u128) -> EmailIndex {
 }
 
 #[test]
-fn an_outage_does_not_count_against_those_who_have_to_pay() {
+fn an_outage_extends_payment_deadlines_by_its_length() {
     let mut shop = Shop::with_sale(5);
     shop.order(1, S, 1);
     shop.now = 5 * MINUTE;
@@ -154,7 +154,7 @@ fn an_outage_does_not_count_against_those_who_have_to_pay() {
 }
 
 #[test]
-fn short_outages_and_those_without_a_hold_change_nothing() {
+fn short_outages_and_outages_without_unpaid_orders_extend_no_deadline() {
     let mut shop = Shop::with_sale(5);
     shop.now = MINUTE;
     end_outage(&mut shop, 0);

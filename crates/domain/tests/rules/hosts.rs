@@ -109,7 +109,7 @@ fn a_certificate_renews_with_a_third_of_its_life_left_and_failures_double_the_ba
 }
 
 #[test]
-fn every_restore_drops_invitations_and_the_account_and_a_copy_its_connections_too() {
+fn a_restore_drops_invitations_and_the_acme_account_and_a_copy_also_drops_connections() {
     for keeps_connections in [true, false] {
         let mut shop = Shop::empty();
         let set = |if_version| {

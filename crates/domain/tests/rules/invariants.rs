@@ -74,7 +74,7 @@ fn a_sound_state_has_no_violations() {
 
 /// Rule S1.
 #[test]
-fn units_from_nowhere_are_found() {
+fn units_created_out_of_nothing_are_detected() {
     let memory = with_pool(|pool| pool.balances.scrapped += 1);
     assert_eq!(rules(&memory), [Rule::S1, Rule::S2]);
 }
@@ -100,7 +100,7 @@ fn a_ledger_without_its_pool_is_found() {
 
 /// Rule S2.
 #[test]
-fn a_balance_off_its_ledger_is_found() {
+fn a_balance_that_differs_from_its_ledger_is_detected() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.scrapped += 1;
@@ -130,7 +130,7 @@ fn sold_units_without_a_paid_order_are_found() {
 
 /// Rule S5.
 #[test]
-fn a_wrong_usage_is_found() {
+fn a_wrong_per_customer_usage_row_is_detected() {
     let wrong = |change: fn(&mut Usage)| {
         let mut memory = busy();
         let mut usage = *memory.usage(SALE, UserId::new(1)).unwrap();
@@ -145,7 +145,7 @@ fn a_wrong_usage_is_found() {
 
 /// Rule S5.
 #[test]
-fn units_without_a_usage_are_found() {
+fn ordered_units_without_a_usage_row_are_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 1);
     order.customer = UserId::new(55);
@@ -207,7 +207,7 @@ fn wrong_timers_are_found() {
 
 /// Rule S9.
 #[test]
-fn movements_of_no_order_are_found() {
+fn a_stock_movement_for_a_nonexistent_order_is_detected() {
     let mut memory = busy();
     let pays = |entry: &LedgerEntry| entry.movement.reason == Reason::Pay;
     let row = memory.journal().find(|row| row.movements.iter().any(pays)).unwrap();
@@ -219,7 +219,7 @@ fn movements_of_no_order_are_found() {
 
 /// Rule S10.
 #[test]
-fn an_unpaid_payment_of_a_paid_order_is_found() {
+fn a_paid_order_with_a_pending_payment_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     order.payment.status = PaymentStatus::Pending;
@@ -291,7 +291,7 @@ fn refunds_beyond_their_capture_are_found() {
 
 /// Rule S14.
 #[test]
-fn a_parent_with_units_is_found() {
+fn a_parent_of_variants_with_stock_of_its_own_is_detected() {
     let mut memory = busy();
     let mut product = (*memory.product(PRODUCT).unwrap()).clone();
     product.extra.variants.push(ProductId::new(42));
@@ -319,7 +319,7 @@ fn a_total_that_does_not_add_up_is_found() {
 
 /// Rule W1.
 #[test]
-fn a_wrong_count_and_a_second_place_are_found() {
+fn a_wrong_waitlist_count_and_a_duplicate_entry_are_detected() {
     let mut memory = with_a_line();
     let first = memory.all::<WaitlistEntry>().next().unwrap().clone();
     memory.put(WaitlistEntry { id: WaitlistEntryId::new(10), ..first });
@@ -359,7 +359,7 @@ fn a_missing_or_needless_provider_call_is_detected() {
 
 /// Rule S12.
 #[test]
-fn leftover_in_a_closed_sale_is_found() {
+fn units_left_in_a_closed_sale_are_detected() {
     let mut memory = busy();
     let mut sale = (*memory.sale(SALE).unwrap()).clone();
     sale.closed = true;
@@ -369,7 +369,7 @@ fn leftover_in_a_closed_sale_is_found() {
 
 /// Rule A1.
 #[test]
-fn none_or_two_default_addresses_are_found() {
+fn zero_or_two_default_addresses_are_detected() {
     let mut shop = Shop::empty();
     shop.done(customer(1), save(1, 3));
     shop.done(customer(1), save(2, 3));

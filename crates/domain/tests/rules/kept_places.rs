@@ -72,7 +72,7 @@ fn entries_above_a_lowered_limit_are_served_up_to_it() {
 }
 
 #[test]
-fn a_free_unit_waits_once_for_an_entry_of_the_draw_that_wants_two() {
+fn a_free_unit_is_reserved_once_for_a_draw_entry_that_wants_two() {
     let mut shop = draw_of(1, false);
     enters(&mut shop, 1, 2);
     throw(&mut shop);
@@ -93,7 +93,7 @@ fn a_free_unit_waits_once_for_an_entry_of_the_draw_that_wants_two() {
 }
 
 #[test]
-fn the_entry_gets_the_waiting_unit_with_a_second_one_or_by_asking_for_less() {
+fn an_entry_for_two_gets_the_reserved_unit_once_another_is_free_or_it_lowers_its_quantity() {
     for is_lowered in [false, true] {
         let mut shop = draw_of(1, false);
         enters(&mut shop, 1, 2);
@@ -111,7 +111,7 @@ fn the_entry_gets_the_waiting_unit_with_a_second_one_or_by_asking_for_less() {
 }
 
 #[test]
-fn units_wait_neither_for_an_entry_that_has_left_nor_ahead_of_a_smaller_one_of_the_draw() {
+fn units_are_not_reserved_for_entries_that_left_or_ahead_of_a_smaller_draw_entry() {
     let mut shop = draw_of(1, false);
     (1..=5).for_each(|id| enters(&mut shop, id, if id == 5 { 1 } else { 2 }));
     throw(&mut shop);
@@ -147,7 +147,7 @@ fn an_entry_whose_owner_has_an_unpaid_order_of_the_sale_is_passed_over_and_keeps
 }
 
 #[test]
-fn orders_from_a_line_do_not_count_as_pending() {
+fn orders_promoted_from_a_waitlist_do_not_count_towards_the_pending_order_limit() {
     let mut shop = Shop::empty();
     let settings = Settings { max_pending_orders: 1, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
@@ -163,7 +163,7 @@ fn orders_from_a_line_do_not_count_as_pending() {
 }
 
 #[test]
-fn a_draw_with_entries_can_only_be_put_off() {
+fn the_opening_of_a_draw_with_entries_can_only_be_postponed() {
     let mut shop = draw_of(1, false);
     enters(&mut shop, 1, 1);
     let opens = |at| move |it: &mut SaleUpdate| it.opens_at = Some(Millis::new(at));
@@ -178,7 +178,7 @@ fn a_draw_with_entries_can_only_be_put_off() {
 }
 
 #[test]
-fn the_use_of_a_code_stays_with_its_entrant_until_the_freeze_and_comes_back_with_a_cancellation() {
+fn an_entrant_keeps_an_access_code_until_the_freeze_and_canceling_an_order_releases_it() {
     let mut shop = draw_of(2, true);
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 8)));
     shop.done(customer(1), enter(1, S, 1, CODE));

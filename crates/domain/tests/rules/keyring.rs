@@ -53,7 +53,7 @@ fn with_two_versions() -> Shop {
 }
 
 #[test]
-fn the_first_keyring_wins() {
+fn creating_a_second_keyring_leaves_the_first_unchanged() {
     let mut shop = Shop::empty();
     let first = keyring_in(shop.done(Actor::Node, first_keyring(1, &[4, 5])));
     let other = Action::KeyringCreate(KeyringCreate {
@@ -93,7 +93,7 @@ fn a_keyring_without_versions_or_keys_or_with_foreign_keys_is_refused() {
 }
 
 #[test]
-fn only_nodes_report_and_only_admins_change() {
+fn only_nodes_can_report_key_versions_and_only_admins_can_activate_or_retire_them() {
     let mut shop = with_two_versions();
     for actor in [customer(1), SUPPORT, STAFF] {
         for action in [first_keyring(1, &[1]), report(1, &[1]), activate(2, &[1]), retire(1)] {
@@ -121,7 +121,7 @@ fn a_nodes_report_replaces_the_list_of_key_versions_that_it_holds() {
 }
 
 #[test]
-fn another_key_under_a_known_number_is_refused() {
+fn a_different_key_with_an_existing_version_number_is_refused() {
     let mut shop = with_two_versions();
     let other = MasterCheck { check: [99; 32], ..version(2) };
     let other = MasterVersionAdd { node: 4, versions: vec![version(1), other] };
@@ -132,7 +132,7 @@ fn another_key_under_a_known_number_is_refused() {
 
 /// The ids of removed nodes stay until there are too many.
 #[test]
-fn a_member_with_a_low_id_is_not_forgotten_for_others_that_are_gone() {
+fn pruning_removed_nodes_from_the_keyring_keeps_current_members_with_low_ids() {
     let mut shop = with_two_versions();
     for node in 4..200 {
         shop.done(Actor::Node, report(node, &[1, 2]));
@@ -164,7 +164,7 @@ fn a_version_is_active_only_once_every_member_has_it() {
 }
 
 #[test]
-fn a_version_becomes_active_only_with_every_key_of_the_cluster() {
+fn activating_a_master_key_version_requires_all_cluster_keys_wrapped_with_it() {
     let mut shop = with_two_versions();
     let with = |keys| {
         Action::MasterVersionActivate(MasterVersionActivate { number: 2, members: vec![1], keys })
@@ -278,7 +278,7 @@ fn step(shop: &mut Shop) {
 }
 
 #[test]
-fn a_key_is_next_then_active_then_retiring_then_gone() {
+fn a_rotated_key_moves_through_next_active_and_retiring_and_is_then_removed() {
     use KeyState::{Active, Next, Retiring};
     let purpose = Purpose::AccessToken;
     let mut shop = with_two_versions();
@@ -302,7 +302,7 @@ fn a_key_is_next_then_active_then_retiring_then_gone() {
 }
 
 #[test]
-fn a_key_that_does_not_fit_is_refused() {
+fn a_key_rotation_with_an_invalid_purpose_number_or_delay_is_refused() {
     let mut shop = with_two_versions();
     for bad in [
         rotate(Purpose::RequestFingerprint, 2, MINUTE),
@@ -321,7 +321,7 @@ fn a_key_that_does_not_fit_is_refused() {
 
 /// An account must be found at any time, so the old key stays until nobody needs it.
 #[test]
-fn an_email_key_stays_until_every_account_has_moved() {
+fn an_old_email_index_key_is_kept_until_every_account_is_rekeyed() {
     use KeyState::{Active, Retiring};
     let purpose = Purpose::EmailIndex;
     let mut shop = with_two_versions();

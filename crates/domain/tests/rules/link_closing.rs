@@ -68,7 +68,7 @@ fn the_timeout_for_closing_a_link_starts_at_the_first_attempt_not_while_it_is_qu
 }
 
 #[test]
-fn a_link_that_is_closed_late_still_gets_its_last_read() {
+fn a_payment_link_that_is_closed_late_is_still_checked_once_more_for_a_payment() {
     let mut shop = closing_at(Level::NEWEST);
     assert!(holds_after(&mut shop, 20));
     answer(&mut shop, LinkCall::Close, LinkState::Closed);
@@ -78,13 +78,13 @@ fn a_link_that_is_closed_late_still_gets_its_last_read() {
 }
 
 #[test]
-fn attempts_that_send_nothing_hold_no_unit_for_ever() {
+fn a_hold_still_expires_if_attempts_to_close_its_link_fail_before_sending() {
     let mut shop = closing_at(Level::NEWEST);
     report(&mut shop, 0, failure());
     assert!(!holds_after(&mut shop, 15));
 }
 
 #[test]
-fn below_level_7_the_time_counts_from_the_end_of_the_order() {
+fn below_level_7_the_link_closing_timeout_starts_when_the_order_ends() {
     assert!(!holds_after(&mut closing_at(Level::SIXTH), 15));
 }

@@ -38,7 +38,7 @@ fn wait(shop: &mut Shop, minutes: i64) {
 }
 
 #[test]
-fn the_deadline_moves_by_the_wait_up_to_the_limit() {
+fn the_payment_deadline_is_extended_by_the_wait_for_a_link_up_to_a_limit() {
     // Each case is when the buyer asks, how long they wait, the limit, and how far the deadline moves.
     for (asks, waits, limit, moves) in
         [(0, 0, 120, 0), (0, 5, 120, 5), (10, 75, 120, 75), (0, 20, 8, 8), (0, 5, 0, 0)]
@@ -66,7 +66,7 @@ fn the_deadline_moves_by_the_wait_up_to_the_limit() {
 }
 
 #[test]
-fn without_a_link_the_order_ends_at_the_limit_but_not_within_15_minutes_of_the_click() {
+fn an_order_with_no_link_expires_at_the_wait_limit_but_at_least_15_minutes_after_the_click() {
     for (asks, limit, ends) in [(0, 120, 150), (29, 120, 150), (29, 0, 44), (0, 0, 30)] {
         let (mut shop, _) = asked_after(asks, limit * MINUTE);
         wait(&mut shop, ends - asks - 1);

@@ -74,7 +74,7 @@ fn mails_about(shop: &Shop, id: u128) -> usize {
 }
 
 #[test]
-fn a_closed_shop_takes_a_lost_order_within_its_stock_and_its_limit() {
+fn reentering_a_lost_order_after_a_restore_respects_stock_and_the_purchase_limit() {
     let mut shop = Shop::with_sale(2);
     restore(&mut shop);
     assert_eq!(shop.code(ADMIN, lost_order(1, 1, &[(S, 2)])), "limit_reached");
@@ -88,7 +88,7 @@ fn a_closed_shop_takes_a_lost_order_within_its_stock_and_its_limit() {
 }
 
 #[test]
-fn a_lost_order_goes_before_the_waitlist_and_takes_its_buyer_off_it_unless_it_is_undone() {
+fn a_reentered_order_outranks_the_waitlist_and_ends_its_buyers_entry_unless_it_is_undone() {
     for (is_undone, waiting) in [(false, 1), (true, 2)] {
         let mut shop = sold_out(1);
         shop.done(customer(10), join(10, S, 1));
@@ -106,7 +106,7 @@ fn a_lost_order_goes_before_the_waitlist_and_takes_its_buyer_off_it_unless_it_is
 }
 
 #[test]
-fn a_lost_order_of_a_closed_sale_takes_general_stock_also_after_the_reopening() {
+fn a_reentered_order_of_a_closed_sale_uses_general_stock_even_after_the_shop_reopens() {
     let mut shop = Shop::with_sale(3);
     restore(&mut shop);
     shop.done(STAFF, Action::SaleClose(SaleClose { id: SALE, if_version: None }));
@@ -251,7 +251,7 @@ fn only_an_admin_of_a_restored_shop_enters_a_lost_order() {
 }
 
 #[test]
-fn a_draw_that_is_repeated_shares_out_only_what_lost_orders_have_left() {
+fn a_draw_repeated_after_a_restore_allocates_only_the_units_that_reentered_orders_left() {
     let mut drop = Drop::collecting(Shop::empty(), 2, 4);
     restore(&mut drop.shop);
     assert_eq!(drop.shop.code(ADMIN, lost_order(1, 91, &[(S, 1)])), "sale_not_open");

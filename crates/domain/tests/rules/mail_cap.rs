@@ -67,7 +67,7 @@ fn a_buyer_triggers_at_most_twenty_mails_a_day() {
 }
 
 #[test]
-fn expiry_counts_but_money_and_the_acts_of_staff_are_always_mailed() {
+fn expiry_mails_count_towards_the_cap_but_payment_and_staff_action_mails_are_always_sent() {
     let mut buyer = Buyer::at(Level::FIFTH);
     buyer
         .shop
@@ -90,7 +90,7 @@ fn expiry_counts_but_money_and_the_acts_of_staff_are_always_mailed() {
 
 /// Story: every withdrawal from a new unpaid order was that order's first, so each one was mailed.
 #[test]
-fn withdrawals_from_unpaid_orders_are_acknowledged_beyond_the_limit_but_not_without_end() {
+fn withdrawal_acknowledgements_may_exceed_the_daily_mail_cap_up_to_a_higher_limit() {
     let mut buyer = Buyer::at(Level::FIFTH);
     let mut row = firstcome_domain::shop::Shop::default();
     row.profile.withdrawal = true;

@@ -94,7 +94,7 @@ fn set_limit(shop: &mut Shop, limit: u32) {
 }
 
 #[test]
-fn a_message_takes_bounded_steps_and_waits_for_the_outbox() {
+fn a_mailing_is_queued_in_bounded_steps_and_pauses_while_the_outbox_is_full() {
     let mut shop = crowd(100, 1_200);
     let id = MessageId::new(1);
     // A buyer with two orders is one person.
@@ -115,7 +115,7 @@ fn a_message_takes_bounded_steps_and_waits_for_the_outbox() {
 }
 
 #[test]
-fn a_message_reaches_its_audience_as_it_was_when_it_was_written() {
+fn a_message_goes_to_the_recipients_at_the_time_it_was_created() {
     let mut shop = crowd(3, 6);
     shop.pay(1);
     shop.done(customer(6), leave(6));
@@ -149,7 +149,7 @@ fn the_quota_of_a_day_is_shared_by_all_mailings_and_comes_back() {
 }
 
 #[test]
-fn a_newer_notice_replaces_the_mails_of_one_that_is_not_sent() {
+fn a_newer_notice_supersedes_the_unsent_mails_of_an_earlier_one() {
     let mut shop = crowd(0, 100);
     let id = Content::Terms.notice_id(S);
     set_limit(&mut shop, 2);
@@ -231,7 +231,7 @@ fn a_message_that_is_stopped_sends_no_more() {
 }
 
 #[test]
-fn mails_about_entering_follow_the_entries_and_end_with_the_freeze() {
+fn draw_entry_confirmations_are_mailed_in_the_background_until_the_freeze() {
     let draw = SaleCreate {
         admission: fixture::local_draw(),
         opens_at: Millis::new(MINUTE),
@@ -255,7 +255,7 @@ fn mails_about_entering_follow_the_entries_and_end_with_the_freeze() {
 }
 
 #[test]
-fn those_who_wait_hear_once_that_all_units_are_paid_for() {
+fn waitlisted_buyers_are_mailed_once_when_all_units_are_paid_for() {
     let mut shop = crowd(2, 5);
     shop.memory.put(SettingsExtra { line_mails: true, ..SettingsExtra::default() });
     shop.pay(1);

@@ -104,7 +104,7 @@ fn names_are_added_used_and_removed_but_the_first_stays() {
 }
 
 #[test]
-fn the_url_of_the_profile_follows_unless_it_names_another_front_end() {
+fn the_profile_url_follows_a_domain_change_unless_it_points_to_another_site() {
     for (before, (kind, name), after) in [
         (None, (Use, NEW), Some("https://new.example")),
         (None, (Add, NEW), None),
@@ -127,7 +127,7 @@ fn the_url_of_the_profile_follows_unless_it_names_another_front_end() {
 }
 
 #[test]
-fn each_kind_of_failure_has_its_wait_and_leaves_the_other_names_alone() {
+fn each_kind_of_certificate_failure_has_its_own_backoff_and_affects_only_its_domain() {
     let mut shop = listed();
     // Calls that never arrive do not lengthen the waits after a refusal.
     for _ in 0..20 {

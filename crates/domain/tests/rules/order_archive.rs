@@ -70,7 +70,7 @@ fn with_old_orders() -> Shop {
 }
 
 #[test]
-fn orders_and_ledger_are_kept_by_default_and_leave_independently() {
+fn orders_and_ledger_are_kept_by_default_and_are_archived_independently() {
     for (orders, ledger) in [(None, None), (MONTH, None), (None, MONTH), (MONTH, MONTH)] {
         let mut shop = with_finished_orders();
         assert_eq!(shop.memory.settings().order_retention_ms, None);
@@ -86,7 +86,7 @@ fn orders_and_ledger_are_kept_by_default_and_leave_independently() {
 }
 
 #[test]
-fn orders_stay_as_long_as_their_events() {
+fn orders_are_not_archived_before_their_events_expire() {
     let mut shop = with_finished_orders();
     retain(&mut shop, Some(DAY), Some(DAY));
     wait(&mut shop, 6);
@@ -128,7 +128,7 @@ fn archived_units_count_for_the_limit_until_the_sale_closes() {
 }
 
 #[test]
-fn a_file_that_is_out_of_date_or_wrong_removes_nothing() {
+fn committing_a_stale_or_invalid_archive_file_removes_nothing() {
     let spoilers: [fn(&mut Shop, &mut ArchiveCommit); 8] = [
         |shop, _| drop(shop.captured(2, "late", PRICE)),
         |shop, _| {
@@ -169,7 +169,7 @@ fn only_the_owner_and_staff_learn_that_an_order_is_archived() {
 }
 
 #[test]
-fn files_are_bounded_and_orders_that_stay_hold_up_no_others() {
+fn archive_files_have_a_size_limit_and_unarchivable_orders_do_not_block_the_rest() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 2_000)));
     let mut step = |actor, action| shop.memory.step(&Command::new(actor, action), Millis::new(0));
@@ -190,7 +190,7 @@ fn files_are_bounded_and_orders_that_stay_hold_up_no_others() {
 }
 
 #[test]
-fn a_wrong_carry_forward_is_found() {
+fn a_wrong_carried_forward_balance_is_detected() {
     let mut shop = with_old_orders();
     archive(&mut shop);
     let mut carried = *shop.memory.get::<CarryForward>(S).unwrap();

@@ -272,7 +272,7 @@ fn every_step_keeps_the_invariants_and_agrees_with_actions_and_events() {
 
 /// The rules of level 5 record a transfer for a free reservation, and then a capture of 0.
 #[test]
-fn the_histories_find_the_known_fault_of_level_5() {
+fn random_histories_reproduce_the_known_level_5_bug_of_a_zero_capture() {
     let breaks_s13 = |seed| {
         let mut history = History::new(seed, Level::FIFTH);
         for _ in 0..STEPS {

@@ -189,7 +189,7 @@ fn the_retry_delay_of_a_poll_does_not_delay_the_call_that_replaced_it() {
 }
 
 #[test]
-fn unflagged_paid_links_match_paid_orders_and_no_order_has_two_payable_links() {
+fn paid_links_match_paid_orders_unless_flagged_and_no_order_has_two_payable_links() {
     let moves = prop_oneof![
         4 => Just(Move::Order),
         6 => Just(Move::Click),

@@ -41,7 +41,7 @@ fn with_paid_order(mut shop: Shop) -> Shop {
 }
 
 #[test]
-fn a_slip_or_an_export_marks_the_order_until_staff_remove_the_mark() {
+fn a_packing_slip_or_an_export_marks_an_order_as_packed_until_staff_unmark_it() {
     for mark in [pack(oid(1)), export()] {
         let mut shop = with_paid_order(Shop::with_product());
         let version = shop.row(1).row.version;
@@ -78,7 +78,7 @@ fn a_pre_order_is_marked_only_once_it_is_due() {
 }
 
 #[test]
-fn a_request_waits_for_staff_and_shipping_rejects_it() {
+fn a_cancellation_request_for_a_packed_order_waits_for_staff_and_shipping_rejects_it() {
     let mut shop = with_paid_order(Shop::with_product());
     shop.done(ADMIN, pack(oid(1)));
     assert_eq!(facts(&shop.ask(customer(1), ask(oid(1)))), ["order.cancellation_requested"]);
@@ -130,7 +130,7 @@ fn a_granted_cancellation_request_counts_as_the_winner_leaving_not_as_an_interve
 }
 
 #[test]
-fn an_export_that_leaves_out_a_waiting_order_neither_marks_it_nor_removes_its_mark() {
+fn an_export_leaves_the_packed_mark_of_an_order_with_a_cancellation_request_unchanged() {
     for is_unpacked in [false, true] {
         let mut shop = with_paid_order(Shop::with_product());
         let reject = CancellationReject { id: oid(1), reason: "It is made to order.".into() };

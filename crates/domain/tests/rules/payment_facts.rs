@@ -128,7 +128,7 @@ fn a_buyer_who_confirmed_in_time_keeps_the_units_for_fifteen_minutes() {
 }
 
 #[test]
-fn an_authorisation_counts_as_the_confirmation_that_may_follow_it() {
+fn an_authorisation_starts_the_payment_attempt_and_the_buyers_confirmation_joins_it() {
     let authorized = |name: &str| report(1, ProviderReport::Authorized { reference: name.into() });
     for is_paid_first in [true, false] {
         let mut shop = chosen(Provider::Stripe);
@@ -163,7 +163,7 @@ fn an_order_with_a_stripe_payment_intent_gets_a_final_lookup_before_it_expires()
 }
 
 #[test]
-fn an_attempt_that_is_closed_here_is_followed_up_at_its_own_provider() {
+fn a_locally_closed_payment_attempt_is_still_polled_at_its_original_provider() {
     for is_by_transfer in [true, false] {
         let mut shop = chosen(Provider::Toss);
         let begin = PaymentBegin { order: oid(1), amount: PRICE, reference: Some("key".into()) };
@@ -266,7 +266,7 @@ fn a_refund_at_the_provider_holds_back_shipping_until_staff_decide() {
 }
 
 #[test]
-fn a_cancellation_gives_back_only_what_is_left() {
+fn a_cancellation_refunds_only_the_amount_not_yet_refunded() {
     for (there, rest) in [(300, vec![(700, Pending)]), (PRICE, vec![])] {
         for is_heard_first in [true, false] {
             let mut shop = paid();
@@ -358,7 +358,7 @@ proptest! {
 
     /// The shop checks every invariant after each step, that refunds add up included.
     #[test]
-    fn money_that_is_owed_is_being_refunded_or_has_been_put_before_staff(
+    fn money_owed_is_always_being_refunded_or_has_been_flagged_for_review(
         steps in prop::collection::vec((0..10 * MINUTE, any_step()), 1..16),
     ) {
         let mut shop = chosen(Provider::Stripe);

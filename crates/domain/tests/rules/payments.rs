@@ -39,7 +39,7 @@ fn declined_once(attempt: u32, is_final: bool) -> Action {
 }
 
 #[test]
-fn payment_uses_stored_order_only() {
+fn a_payment_must_match_the_stored_order_total() {
     let mut shop = shop_with(Provider::Sandbox);
     for amount in [PRICE - 1, PRICE + 1, 0, -PRICE] {
         let refusal = shop.refused(customer(1), begin(1, amount));
@@ -86,7 +86,7 @@ fn beginning_a_payment_extends_pay_by_by_at_most_120_seconds() {
 }
 
 #[test]
-fn money_is_not_asked_for_shortly_before_the_hold_ends() {
+fn a_confirmation_call_must_start_at_least_25_seconds_before_the_hold_ends() {
     let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.now = PAY_WITHIN - 1;
     shop.done(customer(1), begin(1, PRICE));
@@ -178,7 +178,7 @@ fn refund_never_exceeds_capture() {
 }
 
 #[test]
-fn void_after_expired_authorisation() {
+fn a_payment_intent_is_voided_when_its_order_expires_or_is_canceled() {
     let mut shop = shop_at(Level::FIRST, Provider::Stripe);
     assert_eq!(calls(&shop)[0].call, Call::Create);
     let created =
@@ -200,7 +200,7 @@ fn void_after_expired_authorisation() {
 }
 
 #[test]
-fn a_change_of_mind_releases_the_money_that_was_set_aside() {
+fn switching_to_another_provider_voids_the_first_payment() {
     let mut shop = shop_with(Provider::Stripe);
     let created = Settlement::Created { reference: "pi_1".into(), client_secret: None };
     shop.done(Actor::Node, said(1, created));
@@ -302,7 +302,7 @@ fn refunds_end_the_order_and_respect_the_limit() {
 
 /// A provider that refuses a refund for good is asked again: money is never given up.
 #[test]
-fn a_call_that_failed_stays_due() {
+fn a_failed_refund_call_is_rescheduled_instead_of_abandoned() {
     let mut shop = shop_with(Provider::Sandbox);
     shop.captured(1, "cap", PRICE);
     shop.cancel(1);

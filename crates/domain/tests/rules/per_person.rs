@@ -27,7 +27,7 @@ fn shop_with(opens_at: i64, admission: Admission) -> Shop {
 }
 
 #[test]
-fn units_go_back_to_the_identity_that_they_were_counted_for() {
+fn canceling_an_order_frees_the_limit_of_the_identity_that_it_was_counted_against() {
     let mut shop = shop_with(0, Admission { limit_by: BY_CLAIM, ..Admission::default() });
     shop.done(customer(1), order_with(1, person(1)));
     let refusal = shop.refused(customer(2), order_with(2, person(1)));
@@ -65,7 +65,7 @@ fn erasure_does_not_allow_a_second_entry_and_closing_the_sale_deletes_all_identi
 }
 
 #[test]
-fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_when_that_ends() {
+fn an_access_code_use_passes_from_entry_to_order_and_is_released_when_the_order_ends() {
     let mut shop = shop_with(MINUTE, Admission { needs_code: true, ..fixture::local_draw() });
     assert_eq!(shop.code(customer(1), enter(1, S, 1, CODE)), "access_code_invalid");
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 1)));

@@ -128,7 +128,7 @@ fn sale_commands_need_operator() {
 }
 
 #[test]
-fn releases_and_holds_add_up_in_any_order() {
+fn stock_balances_do_not_depend_on_the_sequence_of_releases_and_holds() {
     // Two releases and one hold of the same units, in each order: the sums are the same.
     let orders = [["c1", "c2", "o3"], ["c1", "o3", "c2"], ["o3", "c1", "c2"], ["c2", "o3", "c1"]];
     for steps in orders {
@@ -313,7 +313,7 @@ fn event_never_precedes_its_order() {
 }
 
 #[test]
-fn accounts_equal_ledger() {
+fn stock_balances_match_the_ledger() {
     let mut shop = Shop::with_sale(5);
     for id in 1..=5 {
         shop.order(id, S, 1);
@@ -668,7 +668,7 @@ fn saved_addresses_have_exactly_one_default() {
 }
 
 #[test]
-fn every_row_is_stamped() {
+fn every_row_has_a_version_and_creation_and_update_stamps() {
     let mut shop = Shop::with_sale(1);
     shop.now = 5;
     let created = shop.ask(customer(1), order_of(1, &[(S, 1)])).decided;
@@ -698,7 +698,7 @@ fn every_row_is_stamped() {
 }
 
 #[test]
-fn stale_editors_are_told_the_current_version() {
+fn an_edit_with_a_stale_version_is_refused_with_the_current_version() {
     let mut shop = Shop::with_sale(1);
     let rename = SaleUpdate { title: Some("New".into()), ..no_update(SALE, 1) };
     shop.done(STAFF, Action::SaleUpdate(rename.clone()));

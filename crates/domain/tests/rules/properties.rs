@@ -554,7 +554,7 @@ fn log_time_never_goes_back() {
 }
 
 #[test]
-fn a_decision_writes_each_row_once_and_numbers_its_ledger() {
+fn a_decision_writes_each_row_once_and_numbers_its_ledger_entries_consecutively() {
     try_histories(|steps| {
         for entry in Run::of(steps).entries {
             let changes = &entry.decision.changes;

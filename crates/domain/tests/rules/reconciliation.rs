@@ -39,7 +39,7 @@ fn requesting_a_reconciliation_needs_permission_and_a_day_that_has_begun() {
 }
 
 #[test]
-fn a_report_lists_no_more_than_its_row_holds() {
+fn a_report_with_too_many_findings_or_an_overlong_reference_is_refused() {
     let mut shop = Shop::with_sale(1);
     let with = |count: usize, provider_ref: &str| {
         let Action::ReconciliationReport(mut ask) = reconciled(0, 0) else { panic!("a report") };

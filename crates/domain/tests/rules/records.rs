@@ -57,7 +57,7 @@ fn is_told(memory: &Memory, customer: UserId, sale: PoolId) -> bool {
 
 /// Rule N2. Each sale is called off in a copy, after every fifth step.
 #[test]
-fn a_call_off_reaches_every_paid_unit() {
+fn calling_off_a_sale_accounts_for_every_paid_order_and_notifies_its_buyer() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     try_each(level_4_steps(), |steps| {
         let mut run = Run::new();

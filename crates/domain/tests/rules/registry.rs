@@ -329,7 +329,7 @@ fn keys_are_as_wide_as_their_declarations_say() {
 }
 
 #[test]
-fn appended_indexes_have_the_revision_right_behind_their_term() {
+fn keys_of_appended_indexes_have_the_revision_directly_after_the_index_term() {
     let memory = one_of_each();
     let mut met = BTreeSet::new();
     for row in TABLES.iter().flat_map(|table| rows_of(&memory, table)) {
@@ -395,7 +395,7 @@ fn tables_of_a_later_release_are_unknown() {
 
 /// A start reads only these rows to fill the indexes in memory.
 #[test]
-fn a_start_reads_every_row_in_a_live_index() {
+fn startup_reads_every_row_that_belongs_to_an_in_memory_index() {
     let memory = one_of_each();
     for table in TABLES {
         for row in rows_of(&memory, table) {

@@ -99,7 +99,7 @@ fn a_buyer_gets_three_mails_at_most_even_if_they_cancel_and_book_again() {
 }
 
 #[test]
-fn a_step_that_was_planned_before_a_postponement_mails_nobody() {
+fn a_reminder_step_planned_before_a_postponement_sends_no_mail() {
     let mut shop = shop_of(1, scheduled(Admission::default()));
     book(&mut shop, 1);
     move_opening(&mut shop, 2 * OPENING);
@@ -109,7 +109,7 @@ fn a_step_that_was_planned_before_a_postponement_mails_nobody() {
 }
 
 #[test]
-fn the_first_to_book_get_the_daily_limit_and_the_rest_are_counted_as_missed() {
+fn reminders_are_sent_in_booking_order_up_to_the_daily_limit_and_the_rest_count_as_missed() {
     let mut shop = shop_of(300, scheduled(Admission::default()));
     for buyer in (1..=300).rev() {
         quickly(&mut shop, customer(buyer), booking(None));
@@ -220,7 +220,7 @@ proptest! {
     })]
 
     #[test]
-    fn no_history_mails_a_buyer_twice_for_one_opening_or_miscounts_the_list(
+    fn random_histories_never_remind_a_buyer_twice_for_one_opening_or_miscount_bookings(
         steps in prop::collection::vec((0..5_u8, 1..=4_u128, 0..4_i64), 1..60),
     ) {
         let mut shop = shop_of(4, scheduled(Admission::default()));
@@ -290,7 +290,7 @@ fn serve_requests(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
 }
 
 #[test]
-fn the_first_to_ask_get_the_daily_limit_and_the_rest_is_dropped_once_the_drop_is_sold_out() {
+fn next_drop_requests_are_mailed_in_order_up_to_the_daily_limit_and_dropped_at_sell_out() {
     let mut shop = with_requests(5);
     let next = SaleId::new(2);
     quickly(&mut shop, STAFF, Action::SaleCreate(sale_of(next, 1)));
@@ -328,7 +328,7 @@ fn every_request_becomes_a_reminder_that_is_mailed_even_if_mailing_has_begun() {
 }
 
 #[test]
-fn a_drop_that_is_closed_before_it_opens_uses_no_request_and_an_erasure_deletes_one() {
+fn next_drop_requests_survive_a_sale_closed_before_opening_but_not_their_buyers_erasure() {
     let mut shop = with_requests(2);
     let mistake = SaleCreate { id: SaleId::new(2), ..scheduled(Admission::default()) };
     quickly(&mut shop, STAFF, Action::SaleCreate(mistake));

@@ -17,7 +17,7 @@ const HOLD: Action = Action::EffectsHold(EffectsHold { source: RestoreSource::Ba
 const RELEASE: Action = Action::EffectsRelease(EffectsRelease { is_forced: true });
 
 #[test]
-fn units_of_a_sale_that_closes_are_not_sold_before_the_release() {
+fn units_from_a_sale_closed_after_a_restore_cannot_be_bought_until_the_shop_reopens() {
     let mut shop = Shop::with_sale(10);
     shop.done(RESTORE, HOLD);
     assert_eq!(shop.code(customer(1), order_of(1, &[(S, 1)])), "shop_closed");
@@ -51,7 +51,7 @@ fn below_level_6_units_of_expired_holds_reach_the_waitlist_only_when_the_shop_re
 }
 
 #[test]
-fn a_closed_shop_expires_nothing_and_gives_all_the_time_back() {
+fn no_order_expires_while_the_shop_is_closed_and_deadlines_are_extended_on_reopening() {
     let mut shop = sold_out(2);
     shop.done(customer(10), join(10, S, 1));
     shop.now = 5 * MINUTE;
@@ -74,7 +74,7 @@ fn a_closed_shop_expires_nothing_and_gives_all_the_time_back() {
 }
 
 #[test]
-fn units_that_staff_free_in_a_closed_shop_go_to_nobody_before_the_release() {
+fn units_freed_while_the_shop_is_closed_go_to_the_waitlist_only_after_it_reopens() {
     let mut shop = sold_out(2);
     shop.pay(2);
     shop.now = PAY_WITHIN;
@@ -97,7 +97,7 @@ fn units_that_staff_free_in_a_closed_shop_go_to_nobody_before_the_release() {
 }
 
 #[test]
-fn outdated_data_closes_the_shop_until_a_recovery_and_its_release() {
+fn stale_data_keeps_the_shop_closed_until_it_is_recovered_and_reopened() {
     let mut shop = sold_out(1);
     shop.now = MINUTE;
     let report = StaleDataReport { reason: "the bucket is ahead".into(), shared_until: None };
@@ -116,7 +116,7 @@ fn outdated_data_closes_the_shop_until_a_recovery_and_its_release() {
 }
 
 #[test]
-fn a_reopening_resumes_only_what_the_restore_has_stopped() {
+fn reopening_resumes_only_the_sales_that_this_restore_paused() {
     let mut shop = Shop::with_sale(1);
     let [paused_before, resumed_by_staff] = [2, 3].map(firstcome_domain::SaleId::new);
     for id in [paused_before, resumed_by_staff] {
@@ -137,7 +137,7 @@ fn a_reopening_resumes_only_what_the_restore_has_stopped() {
 }
 
 #[test]
-fn a_paused_sale_that_opened_in_the_lost_time_is_not_drawn() {
+fn a_draw_is_held_back_if_its_paused_sale_opened_during_the_period_lost_in_a_restore() {
     let mut shop = Shop::with_sale(1);
     shop.done(RESTORE, pause(SALE));
     let mut is_held_if_lost_until = |lost_until| {
@@ -167,14 +167,14 @@ fn discontinuing_a_product_only_while_the_shop_is_closed_does_not_mail_its_waitl
 }
 
 #[test]
-fn at_level_1_the_hold_does_not_close_the_shop() {
+fn at_level_1_a_restore_does_not_close_the_shop() {
     let mut shop = Shop::at(Level::FIRST).and_sale(10);
     shop.done(RESTORE, HOLD);
     shop.order(1, S, 1);
 }
 
 #[test]
-fn only_a_restore_erases_or_blocks_without_waiting() {
+fn only_a_restore_may_erase_or_block_the_last_admin() {
     let id = UserId::new(1);
     let block = UserManage { id, if_version: 1, role: None, blocked: Some(true) };
     let erase = UserErase { id, if_version: None };

@@ -65,7 +65,7 @@ fn tick_until_done(shop: &mut Shop) -> usize {
 }
 
 #[test]
-fn receipts_and_facts_leave_in_bounded_steps_and_movements_stay() {
+fn receipts_and_events_are_deleted_in_bounded_steps_and_stock_movements_are_kept() {
     let mut shop = with_many_orders();
     let orders = usize::try_from(ORDERS).unwrap();
     let ledger: Vec<LedgerRow> = shop.memory.ledger().collect();
@@ -98,7 +98,7 @@ fn receipts_and_facts_leave_in_bounded_steps_and_movements_stay() {
 }
 
 #[test]
-fn a_step_that_is_full_says_that_there_may_be_more() {
+fn a_tick_that_reaches_its_cleanup_limit_reports_that_more_work_may_remain() {
     let mut shop = with_many_orders();
     shop.now = DAY;
     assert!(shop.tick().0);
@@ -122,7 +122,7 @@ fn with_two_entries(settings: Settings) -> (Shop, [Revision; 2]) {
 }
 
 #[test]
-fn an_entry_that_is_left_empty_is_deleted() {
+fn a_journal_entry_is_deleted_once_its_receipt_and_events_have_expired() {
     let (mut shop, [paused, refused]) = with_two_entries(Settings::default());
     shop.now = DAY;
     tick_until_done(&mut shop);
@@ -151,7 +151,7 @@ fn events_can_expire_before_the_receipt_of_the_same_entry() {
 }
 
 #[test]
-fn one_tick_drops_receipt_and_facts_of_the_same_entry() {
+fn one_tick_deletes_both_the_receipt_and_the_events_of_a_journal_entry() {
     let (mut shop, [paused, refused]) = with_two_entries(Settings::default());
     shop.now = WEEK;
     assert_eq!(tick_until_done(&mut shop), 1);
@@ -160,7 +160,7 @@ fn one_tick_drops_receipt_and_facts_of_the_same_entry() {
 }
 
 #[test]
-fn a_receipt_stays_until_its_own_end_when_the_setting_is_shortened() {
+fn a_receipt_keeps_its_original_expiry_when_the_retention_is_shortened() {
     let (mut shop, _) = with_two_entries(Settings::default());
     let shorter = Settings { receipt_retention_ms: HOUR, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 1, settings: shorter }));
@@ -227,7 +227,7 @@ fn a_key_that_is_used_again_every_hour_is_recognised_each_time() {
 }
 
 #[test]
-fn a_tick_reads_what_it_drops_once() {
+fn a_tick_scans_the_journal_rows_that_it_deletes_only_once() {
     let (mut shop, _) = with_two_entries(Settings::default());
     shop.now = WEEK;
     let view = Counting::new(&shop.memory);

@@ -226,7 +226,7 @@ fn making_the_second_factor_mandatory_restricts_only_sessions_opened_afterwards(
 }
 
 #[test]
-fn customers_get_none_and_erasure_removes_one() {
+fn customers_cannot_set_up_a_second_factor_and_erasure_removes_an_existing_one() {
     let mut shop = with_factor();
     let bob = UserId::new(2);
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 2, 2));

@@ -120,7 +120,7 @@ fn unpaid(shop: &Shop) -> Order {
 }
 
 #[test]
-fn a_turn_from_a_waitlist_lasts_a_day() {
+fn an_order_promoted_from_a_waitlist_has_a_short_hold_of_one_day() {
     let mut shop = shop_with(SettingsExtra::default());
     shop.done(STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale_of(SALE, 1) }));
     shop.order(1, S, 1);
@@ -131,7 +131,7 @@ fn a_turn_from_a_waitlist_lasts_a_day() {
 }
 
 #[test]
-fn every_entry_of_a_draw_has_the_full_time_and_a_blocked_winner_counts_as_removed() {
+fn draw_winners_get_the_full_time_to_pay_and_a_blocked_winner_counts_as_removed() {
     let mut shop = shop_with(SettingsExtra::default());
     let opens_at = Millis::new(MINUTE);
     let admission = fixture::local_draw();

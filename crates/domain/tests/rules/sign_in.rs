@@ -12,7 +12,7 @@ const fn code_of(number: u8, mac: u8) -> SignInCode {
 }
 
 #[test]
-fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
+fn only_a_correct_code_that_would_create_an_account_needs_free_disk_space() {
     let mut shop = Shop::empty();
     let settings = shop.memory.settings();
     let update = SettingsUpdate { if_version: settings.row.version, settings };

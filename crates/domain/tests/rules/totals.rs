@@ -228,7 +228,7 @@ enum Ending {
 }
 
 #[test]
-fn a_whole_refund_includes_the_fee_and_one_of_some_units_does_not() {
+fn a_full_refund_includes_the_shipping_fee_and_a_partial_one_does_not() {
     let property = |(case, is_partial_first, ending): (Case, bool, Ending)| {
         let Some(fee) = case.fee(case.country) else { return Ok(()) };
         let mut shop = case.shop();

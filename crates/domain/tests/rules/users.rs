@@ -144,7 +144,7 @@ fn sign_up_needs_confirmed_code() {
 }
 
 #[test]
-fn a_proof_lasts_half_an_hour() {
+fn an_email_verification_is_valid_for_half_an_hour() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     shop.done(Actor::Anyone, confirm_code(1, 5, 6));
@@ -273,7 +273,7 @@ fn an_address_has_one_account() {
 }
 
 #[test]
-fn a_first_address_comes_with_the_account() {
+fn an_address_given_at_sign_up_becomes_the_default_address() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     shop.done(Actor::Anyone, confirm_code(1, 5, 6));
@@ -303,7 +303,7 @@ fn a_first_address_comes_with_the_account() {
 }
 
 #[test]
-fn a_repeat_of_a_sign_up_with_its_key_is_the_same_account() {
+fn a_sign_up_retried_with_its_idempotency_key_returns_the_same_account() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     let early = shop.ask_with_key(Actor::Anyone, key(1, 1), sign_up(1, 6));
@@ -365,7 +365,7 @@ fn a_refresh_token_has_a_limited_lifetime() {
 }
 
 #[test]
-fn tabs_that_renew_at_once_get_the_same_successor() {
+fn concurrent_refreshes_with_one_token_get_the_same_new_token() {
     let mut shop = with_user();
     shop.now = MINUTE;
     assert_eq!(generation(shop.done(Actor::Anyone, rotate(1, 0))), 1);
@@ -414,7 +414,7 @@ fn move_to(number: u8, mac: u8, if_version: u64) -> Action {
 }
 
 #[test]
-fn a_code_for_a_new_address_needs_the_password_that_was_checked() {
+fn requesting_an_email_change_code_requires_the_current_password() {
     let mut shop = with_user();
     let me = in_session(1, 1);
     assert_eq!(shop.refused(me, ask_to_move(2, 5, 2)), Refusal::LoginRefused);
@@ -469,7 +469,7 @@ fn erasure_waits_for_owed_money_from_level_2_on() {
 }
 
 #[test]
-fn refresh_reuse_closes_session() {
+fn reusing_an_old_refresh_token_closes_the_session() {
     for (generation, after) in [(0, 5 * MINUTE), (7, 0), (u32::MAX, 0)] {
         let mut shop = with_user();
         shop.done(Actor::Anyone, rotate(1, 0));
@@ -536,7 +536,7 @@ fn failures(shop: &Shop, number: u8) -> u32 {
 
 /// Address 1 has an account and address 2 has none, which nobody must notice.
 #[test]
-fn wrong_passwords_have_to_wait_from_the_sixth_on() {
+fn logins_are_throttled_with_a_doubling_delay_from_the_sixth_wrong_password_on() {
     let mut shop = with_user();
     for number in [1, 2] {
         let mut wait = SECOND;
@@ -607,7 +607,7 @@ fn wrong_passwords_are_forgotten_after_a_day_without_any() {
 /// There is a bounded number of rows, so two addresses may share one. Then the owner of one must not
 /// be able to clear the failures of the other by logging in.
 #[test]
-fn a_right_password_clears_no_failures_of_others() {
+fn a_successful_login_does_not_clear_the_failures_of_an_address_in_the_same_slot() {
     let mut shop = with_user();
     let mut other = email(1);
     other.0[31] = 9;
@@ -623,7 +623,7 @@ fn a_right_password_clears_no_failures_of_others() {
 
 /// Story: whoever knew an address could keep its owner from signing up, by asking for another code.
 #[test]
-fn a_new_code_does_not_void_a_proof() {
+fn a_new_code_does_not_invalidate_a_completed_email_verification() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     shop.done(Actor::Anyone, confirm_code(1, 5, 6));
@@ -659,7 +659,7 @@ fn a_login_stores_a_new_hash_of_the_same_password() {
 }
 
 #[test]
-fn a_login_needs_the_password_that_was_checked() {
+fn a_login_is_refused_if_the_password_changed_after_it_was_checked() {
     let mut shop = with_user();
     assert_eq!(shop.refused(Actor::Anyone, open_session(2, 1, 2)), Refusal::LoginRefused);
     assert_eq!(
@@ -745,7 +745,7 @@ fn a_blocked_user_is_kept_out_at_once() {
 }
 
 #[test]
-fn a_user_without_a_row_can_be_blocked() {
+fn a_user_without_a_stored_record_can_be_blocked() {
     let mut shop = Shop::with_product();
     shop.done(ADMIN, manage(7, 0, None, Some(true)));
     let refusal = shop.refused(customer(7), order_of(1, &[(P, 1)]));
@@ -757,7 +757,7 @@ fn a_user_without_a_row_can_be_blocked() {
 }
 
 #[test]
-fn last_admin_kept() {
+fn the_last_admin_cannot_be_demoted_or_blocked() {
     let mut shop = Shop::empty();
     let bootstrap = |number| {
         let id = uid(number);
@@ -779,7 +779,7 @@ fn last_admin_kept() {
 }
 
 #[test]
-fn an_issued_session_is_for_a_customer_and_short() {
+fn an_issued_session_is_only_for_customers_and_lasts_at_most_an_hour() {
     let mut shop = with_user();
     let issue = |session, number, life_ms| {
         Action::SessionIssue(SessionIssue { id: sid(session), user: uid(number), life_ms })
@@ -824,7 +824,7 @@ fn an_issued_session_never_acts_as_staff_and_ends_with_the_password() {
 }
 
 #[test]
-fn the_oldest_issued_session_makes_room_for_one_too_many() {
+fn the_oldest_issued_session_is_ended_when_a_user_has_more_than_100() {
     let mut shop = Shop::with_product();
     for id in 1..=101 {
         let ask = SessionIssue { id: SessionId::new(id), user: uid(7), life_ms: HOUR };
@@ -883,7 +883,7 @@ fn the_first_order_of_an_external_user_stores_their_data_key_and_name() {
 }
 
 #[test]
-fn erasing_a_shops_own_user_drops_their_key_and_name() {
+fn erasing_an_external_user_deletes_their_data_key_and_name() {
     let mut shop = Shop::with_product();
     let newcomer = Some(Box::new(newcomer(7, 1, Some(2))));
     let action = save(1, 3);
@@ -918,7 +918,7 @@ fn a_tick_deletes_expired_sessions_and_email_codes() {
 }
 
 #[test]
-fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
+fn a_mail_is_retried_until_it_is_sent_or_expires() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     let report = |attempts, attempt| {
@@ -992,7 +992,7 @@ fn a_mail_that_cannot_be_sent_fails_at_once() {
 }
 
 #[test]
-fn a_profile_is_changed_as_a_whole_and_nothing_is_lost() {
+fn a_profile_update_is_refused_if_it_is_too_large_or_its_version_is_stale() {
     let mut shop = with_user();
     let update = |if_version, bytes| {
         Action::UserUpdate(UserUpdate {

@@ -59,7 +59,7 @@ fn add(shop: &mut Shop, pool: PoolId, quantity: u64) {
 
 /// Rule D10.
 #[test]
-fn promotion_rechecks_everything() {
+fn promotion_rechecks_the_buyer_the_purchase_limit_and_the_state_of_the_sale() {
     let mut shop = sold_out(1);
     for id in 10..=16 {
         shop.done(customer(id), join(id, S, if id == 12 { 2 } else { 1 }));
@@ -96,7 +96,7 @@ fn promotion_rechecks_everything() {
 
 /// Rule D16.
 #[test]
-fn waitlist_follows_stock() {
+fn any_freed_unit_promotes_the_next_waitlist_entry_in_the_same_log_entry() {
     // Whatever frees a unit serves the line, in the same entry.
     type Free = fn(&mut Shop);
     let ways: [(&str, Free); 8] = [
@@ -162,7 +162,7 @@ fn whoever_joined_first_is_served_first() {
 
 /// Rule D16.
 #[test]
-fn what_a_closed_sale_leaves_goes_to_the_line_of_its_product() {
+fn units_released_from_a_closed_sale_go_to_the_waitlist_of_its_product() {
     let mut shop = sold_out(1);
     shop.done(customer(10), join(10, P, 1));
     shop.done(STAFF, close(SALE));
@@ -277,7 +277,7 @@ fn joining_is_refused_in_the_documented_order() {
 }
 
 #[test]
-fn a_customer_waits_in_twenty_lines_at_most() {
+fn a_customer_can_be_on_at_most_twenty_waitlists() {
     let mut shop = sold_out(1);
     let places = u128::try_from(WAITLIST_ENTRIES_MAX).unwrap();
     for id in 100..=100 + places {
@@ -289,7 +289,7 @@ fn a_customer_waits_in_twenty_lines_at_most() {
 }
 
 #[test]
-fn whoever_buys_from_a_pool_leaves_its_line() {
+fn buying_an_item_removes_the_buyer_from_its_waitlist() {
     let mut shop = sold_out(1);
     shop.done(customer(9), join(9, S, 2));
     shop.done(customer(9), join(10, P, 1));
@@ -320,7 +320,7 @@ fn a_promoted_customer_is_told_by_mail_if_they_have_an_account() {
 }
 
 #[test]
-fn an_erased_user_is_in_no_line() {
+fn erasing_a_user_deletes_their_waitlist_entries() {
     let mut shop = sold_out(1);
     let blocked =
         UserManage { id: UserId::new(9), if_version: 0, role: None, blocked: Some(false) };
@@ -335,7 +335,7 @@ fn an_erased_user_is_in_no_line() {
 }
 
 #[test]
-fn an_ended_place_keeps_no_address_and_is_dropped_after_thirty_days() {
+fn an_ended_waitlist_entry_loses_its_address_and_is_deleted_after_thirty_days() {
     let mut shop = sold_out(1);
     shop.done(customer(9), join(9, S, 1));
     assert!(entry(&shop, 9).address.is_some());
@@ -384,7 +384,7 @@ fn a_new_buyer_is_not_refused_early_if_units_will_remain_after_serving_the_waitl
 }
 
 #[test]
-fn events_name_the_place_and_its_order() {
+fn a_promotion_event_identifies_the_waitlist_entry_and_its_order() {
     let mut shop = sold_out(1);
     let joined = shop.ask(customer(9), join(9, S, 1));
     assert_eq!(facts(&joined), ["waitlist.joined", "stock.changed"]);

@@ -67,7 +67,7 @@ fn fail(shop: &mut Shop) {
 }
 
 #[test]
-fn a_webhook_begins_with_what_happens_after_it_was_made() {
+fn a_new_webhook_receives_only_events_from_after_its_creation() {
     let shop = shop();
     let row = webhook(&shop);
     let progress = progress(&shop);
@@ -91,7 +91,7 @@ fn a_repeated_delivery_report_changes_nothing() {
 }
 
 #[test]
-fn events_are_sent_again_from_where_staff_say_whatever_the_leader_does_meanwhile() {
+fn a_replay_position_set_by_staff_is_not_overwritten_by_a_late_delivery_report() {
     let mut shop = shop();
     let mut late = round(&shop, vec![attempt(0, None)], RoundEnd::Fine);
     late.after.revision = Revision::new(900);
@@ -157,7 +157,7 @@ fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
 }
 
 #[test]
-fn only_the_last_attempts_and_the_last_gap_are_kept() {
+fn only_recent_delivery_attempts_the_last_failure_and_the_last_missed_range_are_kept() {
     let mut shop = shop();
     let before = progress(&shop).after;
     let failure = attempt(100, Some("timeout"));
@@ -179,7 +179,7 @@ fn only_the_last_attempts_and_the_last_gap_are_kept() {
 }
 
 #[test]
-fn an_old_secret_signs_for_a_while() {
+fn the_old_secret_is_kept_for_the_overlap_period_after_a_rotation() {
     let mut shop = shop();
     let rotate = |overlap_ms| {
         let secret = Sealed(vec![2; 60]);

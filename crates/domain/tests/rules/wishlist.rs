@@ -75,7 +75,7 @@ fn an_item_is_shown_with_the_current_price() {
 }
 
 #[test]
-fn stock_and_window_do_not_matter_until_it_is_ordered() {
+fn stock_and_sale_times_are_checked_only_when_the_wishlist_is_ordered() {
     let mut shop = Shop::with_product();
     let later = SaleCreate { opens_at: Millis::new(MINUTE), ..sale_of(SALE, 0) };
     shop.done(STAFF, Action::SaleCreate(later));
@@ -91,7 +91,7 @@ fn stock_and_window_do_not_matter_until_it_is_ordered() {
 }
 
 #[test]
-fn what_cannot_be_wished_for_is_refused_in_the_documented_order() {
+fn invalid_wishlist_items_are_refused_in_the_documented_order() {
     let mut shop = Shop::with_sale(1);
     for quantity in [0, LINE_QUANTITY_MAX + 1, u32::MAX] {
         let refusal = shop.refused(customer(1), wish(NOBODY, quantity));
@@ -134,7 +134,7 @@ fn a_full_wishlist_takes_no_other_item() {
 }
 
 #[test]
-fn an_item_is_removed_once() {
+fn removing_an_item_twice_returns_not_found() {
     let mut shop = Shop::with_sale(1);
     shop.done(customer(1), wish(S, 1));
     shop.done(customer(1), wish(P, 1));
@@ -144,7 +144,7 @@ fn an_item_is_removed_once() {
 }
 
 #[test]
-fn one_entry_orders_the_whole_list_and_empties_it() {
+fn one_log_entry_orders_the_whole_wishlist_and_empties_it() {
     let mut shop = Shop::with_sale(2);
     shop.done(customer(1), wish(P, 3));
     shop.done(customer(1), wish(S, 1));
@@ -179,7 +179,7 @@ fn one_sold_out_item_fails_the_order_and_leaves_stock_and_wishlist_unchanged() {
 
 /// The rules are those of an order that names the same lines.
 #[test]
-fn an_order_of_the_list_is_refused_like_an_order_of_its_lines() {
+fn a_wishlist_order_is_refused_for_the_same_reasons_as_a_direct_order() {
     let mut shop = Shop::with_sale(3);
     shop.done(customer(1), wish(S, 2));
     assert_eq!(
@@ -214,7 +214,7 @@ fn an_order_of_the_list_is_refused_like_an_order_of_its_lines() {
 }
 
 #[test]
-fn a_list_with_more_items_than_an_order_has_lines_is_not_ordered() {
+fn a_wishlist_with_more_items_than_the_order_line_limit_cannot_be_ordered() {
     let (mut shop, pools) = with_products(LINES_MAX + 1);
     for pool in &pools {
         shop.done(customer(1), wish(*pool, 1));
@@ -228,7 +228,7 @@ fn a_list_with_more_items_than_an_order_has_lines_is_not_ordered() {
 }
 
 #[test]
-fn an_overdue_hold_of_the_list_makes_room_in_the_same_entry() {
+fn a_wishlist_order_expires_an_overdue_hold_to_free_its_unit_despite_a_backlog() {
     let mut shop = Shop::with_sale(1);
     for id in 100..140 {
         shop.done(STAFF, Action::ProductCreate(product_of(ProductId::new(id), 1)));
@@ -245,7 +245,7 @@ fn an_overdue_hold_of_the_list_makes_room_in_the_same_entry() {
 }
 
 #[test]
-fn an_order_that_names_its_lines_takes_them_off_the_list() {
+fn a_direct_order_removes_its_items_from_the_wishlist() {
     let mut shop = Shop::with_sale(1);
     shop.done(customer(1), wish(P, 5));
     shop.done(customer(1), wish(S, 1));
@@ -260,7 +260,7 @@ fn an_order_that_names_its_lines_takes_them_off_the_list() {
 }
 
 #[test]
-fn only_a_target_that_does_not_exist_is_refused_early() {
+fn a_wishlist_command_is_refused_early_only_for_an_unknown_product_or_sale() {
     let mut shop = Shop::with_sale(0);
     shop.done(customer(1), wish(S, 1));
     let early = |action| {

@@ -139,7 +139,7 @@ proptest! {
     })]
 
     #[test]
-    fn what_files_and_the_command_line_print_is_read_back(
+    fn formatted_prices_parse_back_to_the_same_value(
         code in prop::sample::select(currencies().map(|(code, _)| code).collect::<Vec<_>>()),
         shop in prop::sample::select(vec!["", "KRW", "USD", "KWD"]),
         bits in 0..=i64::MAX,

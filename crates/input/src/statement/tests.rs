@@ -77,7 +77,7 @@ fn credit(day: &str, money: &str, words: &str) -> (Date, Money, String) {
 }
 
 #[test]
-fn each_banks_export_has_its_one_credit() {
+fn the_sample_export_of_each_bank_yields_its_one_credit() {
     for (bank, money, file) in BANKS {
         let statement =
             read_with(file.as_bytes(), context()).unwrap_or_else(|why| panic!("{bank}: {why}"));
@@ -143,7 +143,7 @@ fn every_form_of_one_statement_gives_the_same_credits() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_in_one_way_is_refused_with_the_cause() {
+fn an_ambiguous_or_malformed_statement_is_refused_with_the_reason() {
     let refusal = |file: &str| read_with(file.as_bytes(), context()).unwrap_err();
     let ambiguous = "date,text,amount\n03/03/2026,A,1\n11/12/2026,B,1";
     assert!(refusal(ambiguous).starts_with("line 3: \"11/12/2026\" is ambiguous"));

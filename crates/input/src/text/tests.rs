@@ -44,7 +44,7 @@ fn unicode_is_decoded_with_any_number_of_byte_order_marks() {
 }
 
 #[test]
-fn korean_is_read_from_a_single_word() {
+fn korean_encoding_is_detected_from_a_single_word() {
     let names = "컵|책상|치킨|홍길동|T셔츠|A형|똠양꿍|똠방각하|머그컵(大)|㈜한빛 ★특가★|Mug ★|USB케이블 2m|\
                  CJ대한통운|쀍 소리가 나는 인형|서울특별시 강남구 테헤란로 152";
     for name in names.split('|') {
@@ -85,7 +85,7 @@ fn unsupported_or_ambiguous_encodings_are_refused_with_a_line_number() {
 }
 
 #[test]
-fn damage_is_named_with_its_line() {
+fn invalid_bytes_are_reported_with_their_line_number() {
     let damaged = |line, encoding| Err(TextError::Damaged { line, encoding });
     for (start, end, expected) in [
         ("name\rcafé\r", &b"caf\xe9\r"[..], damaged(3, Encoding::Utf8)),
@@ -114,7 +114,7 @@ proptest! {
     })]
 
     #[test]
-    fn any_bytes_give_text_or_a_line_that_exists(
+    fn any_bytes_either_decode_or_fail_with_a_valid_line_number(
         mark in prop::sample::select(vec![&b""[..], b"\xff\xfe", b"\xfe\xff", b"\xef\xbb\xbf"]),
         rest in prop::collection::vec(prop_oneof![any::<u8>(), 0xa0_u8.., b'a'..=b'z'], 0..24),
     ) {
@@ -126,7 +126,7 @@ proptest! {
     }
 
     #[test]
-    fn marked_unicode_is_read_back(name in "\\PC{0,20}") {
+    fn unicode_with_a_byte_order_mark_round_trips(name in "\\PC{0,20}") {
         let text = sheet(&name);
         for (_, bytes) in unicode(&format!("\u{feff}{text}")) {
             prop_assert_eq!(decode(&bytes), Ok(text.as_str().into()));

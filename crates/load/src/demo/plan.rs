@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_hundred_buyers_have_their_share_of_each_kind() {
+    fn every_hundred_buyers_have_the_planned_mix_of_paying_declined_and_abandoning() {
         let plan = Plan {
             buyers: 300,
             units: 1000,

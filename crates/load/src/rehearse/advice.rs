@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cause_is_the_lowest_limit_that_was_reached() {
+    fn the_bottleneck_is_diagnosed_as_the_lowest_limit_that_was_reached() {
         let is = |cause, setting: &str| (cause, setting.to_owned());
         assert_eq!(diagnose(0, (32, 0), (32, 0), 15.0), is(Cause::Setting, "concurrency"));
         assert_eq!(diagnose(100, (512, 25), (25, 0), 20.0), is(Cause::Setting, "rate"));

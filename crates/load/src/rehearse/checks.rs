@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_money_is_found() {
+    fn duplicate_missing_and_mismatched_charges_are_detected() {
         finds("money", "more than once", |e| e.books.charges.extend(e.books.charges.clone()));
         finds("money", "paid, but not charged", |e| e.books.charges.clear());
         finds("money", "another amount", |e| e.books.charges[0].amount = 499);
@@ -277,14 +277,14 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_page_of_a_winner_is_found() {
+    fn a_refused_page_request_of_a_winner_is_detected() {
         finds("pages", "2 requests: 503 overloaded", |e| {
             e.pages.as_mut().unwrap().winner_refusals = [("503 overloaded".to_owned(), 2)].into();
         });
     }
 
     #[test]
-    fn only_the_provider_may_decline() {
+    fn a_decline_that_the_provider_did_not_issue_is_detected() {
         finds("declines", ID, |e| e.winners[0].was_told_declined = true);
         finds("declines", ID, |e| order(e).was_declined = true);
         let mut evidence = right();
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_units_are_found() {
+    fn mismatches_between_stock_and_orders_are_detected() {
         finds("units", "1 available, of 1", |e| e.stocks[0].available = 1);
         finds("units", "but 1 paid for", |e| (e.stocks[0].sold, e.stocks[0].held) = (0, 1));
         finds("units", "acknowledged, but missing", |e| e.orders.clear());

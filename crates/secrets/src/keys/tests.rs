@@ -29,7 +29,7 @@ fn the_active_version_signs_and_the_oldest_signs_until_the_keyring_is_loaded() {
 }
 
 #[test]
-fn a_new_line_has_the_next_number_and_another_key() {
+fn a_new_key_version_gets_the_next_number_and_never_reuses_a_removed_one() {
     let master = MasterKey::parse(&format!("{TWO}\n{ONE}\n")).unwrap();
     let (number, lines) = master.next_lines().unwrap();
     assert_eq!(number, 3);
@@ -82,7 +82,7 @@ fn a_malformed_key_line_is_reported_with_its_line_number() {
 }
 
 #[test]
-fn a_copied_line_is_the_same_key_or_its_fault_is_named() {
+fn a_pasted_key_line_parses_to_the_same_key_or_gets_a_specific_error() {
     let clean = MasterKey::parse(&format!("{ONE}\n{TWO}")).unwrap();
     let saved = format!("# note\r\u{a0}{ONE}\u{200b} \r\n\r\n\u{feff}{TWO}\r");
     assert_eq!(MasterKey::parse(&saved).unwrap().versions, clean.versions);
@@ -97,7 +97,7 @@ fn a_copied_line_is_the_same_key_or_its_fault_is_named() {
 }
 
 #[test]
-fn a_generated_key_survives_its_file() {
+fn a_generated_key_round_trips_through_its_file() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("master.key");
     let master = MasterKey::generate().unwrap();

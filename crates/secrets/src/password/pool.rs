@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn without_an_account_it_costs_the_same_and_never_verifies() {
+    async fn verifying_without_an_account_costs_as_much_as_a_real_hash_and_always_fails() {
         let dummy = PasswordHash::new(DUMMY).unwrap();
         let made = hash(&password("vXq9-kfz")).unwrap();
         let made = PasswordHash::new(&made).unwrap();

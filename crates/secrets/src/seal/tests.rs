@@ -52,7 +52,7 @@ fn sealed_value_of_another_owner_fails() {
 }
 
 #[test]
-fn a_users_key_opens_for_nobody_else() {
+fn a_data_key_cannot_be_unwrapped_for_another_user() {
     firstcome_fault::install_for_prove();
     let keys = keys();
     let key = DataKey::draw(&keys, ALICE).unwrap();
@@ -92,7 +92,7 @@ fn no_plain_personal_data_in_the_sealed_bytes() {
 
 /// The longest body that can be sealed, and one byte more.
 #[test]
-fn the_whole_body_fits_a_sealed_value() {
+fn a_body_is_sealed_up_to_the_size_limit_and_refused_beyond_it() {
     let with =
         |bytes: usize| json!(["x".repeat(bytes % 200), "\u{1f3e0}".repeat(bytes / 200 * 50)]);
     let size =

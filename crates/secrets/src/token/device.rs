@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_good_for_its_address_only() {
+    fn a_device_token_is_valid_only_for_its_email_address() {
         let keys = ClusterKeys::for_tests();
         let mine = (EmailIndex([1; 32]), 0);
         let other = (EmailIndex([2; 32]), 0);

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn six_digits_are_a_code_and_nothing_else_is() {
+    fn only_six_digits_parse_as_a_code() {
         for (typed, code) in
             [("000000", "000000"), (" 123 456\n", "123456"), ("\u{ff11}23-456", "123456")]
         {

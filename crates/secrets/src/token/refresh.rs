@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proof_holds_for_one_token_address_and_nonce() {
+    fn a_proof_is_valid_only_for_its_token_node_address_and_nonce() {
         let token = refresh_token(mac(&[1; 32]), SESSION, 7);
         let token = RefreshToken::parse(&token).unwrap();
         let asked = Challenge { address: "n2.example.com:8081", nonce: "a" };
@@ -197,7 +197,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn only_the_key_session_and_generation_it_was_made_for_verify(
+        fn a_token_verifies_only_with_its_own_key_session_and_generation(
             session in "[0-7][0-9A-HJKMNP-TV-Z]{25}",
             other_session in "[0-7][0-9A-HJKMNP-TV-Z]{25}",
             generation: u32,

@@ -67,7 +67,7 @@ mod tests {
     use crate::alarm::CHECKS;
 
     #[test]
-    fn an_alarm_is_due_once_it_has_lasted_and_until_it_ends() {
+    fn an_alarm_is_due_after_lasting_for_its_delay_and_resets_when_it_clears() {
         let check = CHECKS.iter().find(|it| it.name == "member_down").unwrap();
         let down = [Raised { check, node: Some("n2".to_owned()), detail: "silent".to_owned() }];
         let mut first_seen = FirstSeen::new();

@@ -217,18 +217,18 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_was_not_asked_is_not_down() {
+    fn a_member_that_was_not_polled_is_not_reported_as_down() {
         assert!(names(true, |_| ()).is_empty());
     }
 
     #[test]
-    fn a_leader_sees_a_stuck_snapshot_without_asking() {
+    fn a_leader_detects_a_stuck_snapshot_without_polling_the_member() {
         let seen = names(true, |[it, _]| it.stuck_snapshots = vec!["n2".to_owned()]);
         assert_eq!(seen, ["snapshot_stuck"]);
     }
 
     #[test]
-    fn one_fresh_backup_is_enough() {
+    fn the_stale_backup_alarm_is_not_raised_while_any_node_has_a_fresh_backup() {
         let stale_in = |ms: [i64; 2]| {
             move |reports: &mut [NodeReport; 2]| {
                 for (report, ms) in reports.iter_mut().zip(ms) {
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_loop_ends_after_ten_quiet_minutes() {
+    fn the_restart_loop_alarm_clears_after_ten_minutes_without_a_restart() {
         let since = |ms| names(false, |[_, it]| it.notes.starts = vec![NOW.plus(ms), NOW, NOW]);
         assert_eq!(since(-599_999), ["restart_loop"]);
         assert!(since(-600_000).is_empty());
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_detail_from_outside_becomes_one_short_line() {
+    fn external_text_in_an_alarm_is_reduced_to_one_short_line() {
         assert_eq!(one_line(" a\r\nBcc: b\u{202e}\u{0}"), "a  Bcc: b");
         assert_eq!(one_line(&"ä".repeat(5000)).chars().count(), TEXT_CHARS_MAX);
         assert_eq!(one_line("\n"), "?");

@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn no_progress_is_an_alarm() {
+    fn a_stalled_leader_or_a_lagging_member_raises_an_alarm() {
         assert!(alarms(|_| ()).is_empty());
         let stalled = alarms(|cluster| vitals(cluster, 2).is_stalled = true);
         assert_eq!(stalled, ["no_quorum : n2 leads, but cannot commit"]);

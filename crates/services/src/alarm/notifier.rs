@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_all_clear_needs_thirty_quiet_minutes_of_a_member_that_answers() {
+    fn the_all_clear_is_sent_once_a_reachable_member_has_had_no_alarm_for_thirty_minutes() {
         let mut leader = Leader::default();
         assert_eq!(leader.at(0, Some(report(true))), ["disk_low"]);
         assert!(leader.at(29, Some(report(false))).is_empty());

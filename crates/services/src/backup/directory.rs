@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_backup_that_changes_on_its_disk_is_not_kept() {
+    async fn a_backup_that_does_not_read_back_correctly_is_deleted() {
         let here = tempfile::tempdir().unwrap();
         let part = here.path().join("n1.part");
         let damage =

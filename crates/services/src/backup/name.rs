@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_past_backup_of_this_incarnation_puts_off_the_next() {
+    fn only_a_past_backup_of_this_incarnation_delays_the_next_backup() {
         let all = [id(0, 6), id(7, 5), id(7, 1)];
         let age = |incarnation, now| newest_age(&all, incarnation, Millis::new(now));
         assert_eq!(age(7, 7), Some(Duration::from_millis(2)));

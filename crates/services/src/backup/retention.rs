@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_backups_are_surplus() {
+    fn the_oldest_backups_beyond_the_retention_count_are_deleted() {
         let all = vec![id(0, 4), id(0, 2), id(0, 3), id(0, 1)];
         assert_eq!(surplus(all.clone(), id(0, 4), keep(4)), []);
         assert_eq!(surplus(all.clone(), id(0, 4), keep(2)), [id(0, 1), id(0, 2)]);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_month_of_hourly_backups_leaves_a_day_of_them_and_one_of_each_day_for_two_weeks() {
+    fn retention_keeps_hourly_backups_for_a_day_and_daily_backups_for_two_weeks() {
         let mut all = Vec::new();
         for hour in 0..=30 * 24 {
             let newest = id(0, hour * HOUR_MS);

@@ -57,7 +57,7 @@ mod tests {
                              d591aa9d43765482e26cd02df835d3546d23c4b13e0dfc92";
 
     #[test]
-    fn a_published_round_verifies_as_that_round_alone() {
+    fn a_beacon_signature_verifies_only_for_its_own_round_and_key() {
         let key = quicknet().public_key;
         let signature = hex::decode(ROUND_123).unwrap();
         assert!(verify(&key, 123, &signature));
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_has_one_encoding() {
+    fn only_the_canonical_encoding_of_a_beacon_signature_verifies() {
         let key = quicknet().public_key;
         let signature = hex::decode(ROUND_123).unwrap();
         let uncompressed = Signature::from_bytes(&signature).unwrap().serialize();

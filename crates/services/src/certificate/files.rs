@@ -310,7 +310,7 @@ mod tests {
 
     /// Story: a browser's ticket was forgotten after 158 other connections.
     #[tokio::test]
-    async fn a_session_is_resumed_however_many_others_came_in_between() {
+    async fn a_tls_session_can_be_resumed_after_many_other_connections() {
         let folder = tempfile::tempdir().unwrap();
         let own = ["localhost".to_owned()];
         let own = rcgen::generate_simple_self_signed(own).unwrap();

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_without_a_kid_means_the_only_key() {
+    fn a_token_without_a_key_id_is_accepted_only_if_there_is_one_matching_key() {
         let es256 = IssuerAlgorithm::Es256;
         let one = parse(&json!([es256_jwk("e"), rs256_jwk("r")])).unwrap();
         assert!(one.find(es256, None).is_ok());

@@ -100,7 +100,7 @@ fn a_token_of_every_supported_algorithm_authenticates_a_customer() {
 }
 
 #[test]
-fn a_token_that_was_accepted_before_still_expires_and_needs_its_key() {
+fn a_cached_token_is_refused_once_it_expires_or_its_key_is_replaced() {
     let issuers = issuers();
     let algorithm = IssuerAlgorithm::Hs256;
     let token = sign(algorithm, &header(algorithm), &of_till());

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_button_is_darkened_for_white_text_unless_it_is_light() {
+    fn a_button_is_darkened_for_white_text_and_a_light_one_gets_black_text() {
         for (accent, expected) in [
             ([0, 0, 255], "#0000ff #fff"),
             ([0x76; 3], "#767676 #fff"),

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_are_plain_lines_that_replace_none_of_ours() {
+    fn custom_headers_must_be_well_formed_and_cannot_override_built_in_ones() {
         let text =
             "X-PM-Message-Stream: broadcast\nList-Unsubscribe: <https://a.example>, <mailto:a@b>";
         assert_eq!(format!("\r\n{text}\r\n").parse::<BulkHeaders>().unwrap().to_string(), text);

@@ -314,7 +314,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reset_url_has_one_place_for_the_token() {
+    fn a_reset_url_must_have_exactly_one_token_placeholder() {
         let url: ResetUrl = "https://shop.example/reset/{token}?a=b".parse().unwrap();
         assert_eq!(url.with("T0").as_deref(), Some("https://shop.example/reset/T0?a=b"));
         assert_eq!("".parse::<ResetUrl>().unwrap().with("T0"), None);

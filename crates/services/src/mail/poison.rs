@@ -125,7 +125,7 @@ mod tests {
 
     /// A rolling quota lets a mail through now and then.
     #[test]
-    fn a_quota_never_fails_a_mail() {
+    fn a_quota_error_never_fails_a_mail_permanently() {
         let mut poison = PoisonDetector::default();
         let start = Instant::now();
         let errors = [0, 2, 4].map(|seconds| {

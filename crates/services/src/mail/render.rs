@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn every_letter_is_complete_in_every_language_and_both_forms() {
+    fn every_mail_template_renders_fully_in_every_language_as_text_and_html() {
         for template in all() {
             for language in languages() {
                 let letter = letter(language, template.clone());
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_are_in_the_text_and_the_subject_and_links_in_the_text() {
+    fn a_code_appears_in_the_subject_and_body_and_a_reset_link_in_the_body() {
         for language in languages() {
             let [code, _, reset, ..] = all();
             let code = render(&letter(language, code), &options());

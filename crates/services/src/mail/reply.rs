@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_of_one_recipient_or_message_concerns_no_other() {
+    fn a_rejected_recipient_or_message_does_not_affect_other_mail() {
         let refused = ("smtp_refused", true, Cause::Mail);
         for line in [
             "550 5.1.1 User unknown in relay recipient table",

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_address_that_this_node_can_judge_raises_the_alarm() {
+    fn a_dns_address_raises_the_alarm_only_if_this_node_can_tell_that_it_is_faulty() {
         let fault = |what: &str| (Some(format!("shop.example: 203.0.113.1 {what}")), 0);
         let this = "203.0.113.1";
         let another = "203.0.113.2";

@@ -75,14 +75,14 @@ mod tests {
     }
 
     #[test]
-    fn only_loopback_lines_that_have_the_whole_name_count() {
+    fn only_loopback_entries_of_the_hosts_file_that_match_the_whole_name_are_returned() {
         let file = "127.0.1.1 web Shop.Example # own\n#127.0.0.2 shop.example\n10.0.0.1 shop.example\n\
                     127.0.0.3 www.shop.example # shop.example\n::1\tshop.example";
         assert_eq!(loopback_entries(file, "shop.example"), set("127.0.1.1 ::1"));
     }
 
     #[test]
-    fn the_hosts_file_yields_to_dns_except_in_a_trial() {
+    fn dns_overrides_the_hosts_file_unless_all_nodes_are_on_loopback_addresses() {
         for (in_dns, hosts, expected) in [
             ("203.0.113.1 203.0.113.2", "203.0.113.1", "203.0.113.1 203.0.113.2"),
             ("", "203.0.113.1", ""),

@@ -226,7 +226,7 @@ pub fn wait_ms(attempts: u32) -> i64 {
 mod tests {
     use super::*;
     #[test]
-    fn waits_double_up_to_an_hour() {
+    fn the_retry_delay_doubles_up_to_an_hour() {
         for (attempts, most) in
             [(0, 1_000), (1, 2_000), (11, 2_048_000), (12, LONGEST_WAIT_MS), (200, LONGEST_WAIT_MS)]
         {
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_probe_that_was_given_up_makes_room_for_the_next() {
+    fn an_abandoned_probe_lets_the_next_probe_through() {
         let now = Instant::now();
         let mut breaker = open(now);
         let then = now + PAUSE_MIN;

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mixed_up_keys_are_refused_without_being_repeated() {
+    fn mismatched_keys_are_refused_without_being_shown_in_the_error() {
         let check = |secret, client| check_pair(("secret", secret), ("client", client));
         for (secret, client) in [
             ("sk_live_Z1", "pk_live_Z2"),

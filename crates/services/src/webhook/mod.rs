@@ -274,7 +274,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_server_gets_as_long_as_standard_webhooks_recommends() {
+    async fn the_delivery_timeout_is_15_to_30_seconds_as_standard_webhooks_recommends() {
         let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let url = WebUrl::parse(&format!("http://{}/", silent.local_addr().unwrap())).unwrap();
         let endpoint = Endpoint { url, secrets: Vec::new() };

@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stream_is_escaped_wherever_it_is_cut() {
+    fn a_stream_is_escaped_the_same_wherever_its_chunks_are_split() {
         let bytes = "\u{b7a8},\u{9b}2J\r\n\x1b\r.".as_bytes();
         for at in 0..bytes.len() {
             let mut lines = LineBuffer::default();

@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn money_is_shown_as_it_is_written() {
+    fn money_is_printed_as_a_decimal_amount_with_its_currency_code() {
         let sale = json!({"price": {"amount": 1250, "currency": "EUR"}, "closes_at": null});
         assert_eq!(field(&sale, "price"), "12.50EUR");
         assert_eq!(object(&sale), "closes_at  -\nprice      12.50EUR\n");

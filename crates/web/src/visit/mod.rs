@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn no_link_leads_on_to_another_site() {
+    fn a_redirect_target_must_be_a_local_path() {
         for (next, ours) in [
             ("/sales/sal_1?x=1", true),
             ("//evil.example", false),

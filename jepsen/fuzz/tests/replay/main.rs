@@ -81,7 +81,7 @@ fn no_fuzz_target_panics_on_empty_input_or_any_repeated_byte() {
 }
 
 #[test]
-fn every_target_has_a_program_and_a_corpus_and_nothing_is_left_over() {
+fn fuzz_targets_source_files_and_corpus_directories_match_one_to_one() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let names = |folder: &str| -> BTreeSet<String> {
         let files = fs::read_dir(here.join(folder)).unwrap();

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn every_node_gets_a_wire_and_an_address_of_its_own() {
+    fn every_node_gets_its_own_veth_pair_and_ip_address() {
         let commands: Vec<String> = set_up(300, 3).iter().map(|words| words.join(" ")).collect();
         for (at, own) in ["10.199.44.1", "10.199.44.2", "10.199.44.3"].iter().enumerate() {
             let n = at + 1;

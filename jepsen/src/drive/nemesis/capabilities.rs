@@ -249,7 +249,7 @@ mod tests {
 
     /// Except those of access codes, which no workload sends.
     #[test]
-    fn namespaces_lift_every_rate_limit_of_the_product() {
+    fn the_rate_limits_lifted_for_namespace_runs_match_those_in_the_example_config() {
         let limits: Vec<&str> = include_str!("../../../../cluster.toml")
             .lines()
             .filter_map(|line| line.strip_prefix("limits.")?.split_once(" = "))

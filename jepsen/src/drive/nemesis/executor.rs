@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn a_required_fault_that_was_left_out_is_repeated() {
+    fn a_required_fault_that_never_took_effect_is_injected_again() {
         let (dir, mut cluster) = scripted("exec sleep 600", false);
         cluster.start(0).unwrap();
         let live = live(dir.path());

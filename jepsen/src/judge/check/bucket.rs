@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn each_checker_rejects_its_fault() {
+    fn each_checker_detects_the_violation_that_it_is_meant_for() {
         assert_eq!(judge(&good_run()).verdict, Verdict::True);
         assert_eq!(judge(&BucketRun::default()).verdict, Verdict::Unknown);
         assert_eq!(false_checkers(|run| run.sales = [("sal".to_owned(), 1)].into()), ["paid_once"]);

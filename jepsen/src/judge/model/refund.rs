@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn money_and_units_go_back_separately() {
+    fn money_and_units_can_be_refunded_independently() {
         let after = |all: &[Terms]| state(&refunded(all));
         assert_eq!(after(&[scrap(money(300))]), ((3, 0, 2700), vec![300]));
         assert_eq!(after(&[units(1), scrap(units(1))]), ((1, 1, 1000), vec![1000, 1000]));

@@ -47,7 +47,7 @@ fn lose_mail(run: &mut Evidence) {
 }
 
 #[test]
-fn only_a_run_with_a_call_off_and_its_results_counts() {
+fn the_verdict_is_unknown_without_a_call_off_or_the_providers_charges() {
     is_true(|_| {});
     assert_eq!(judged(call_off::check, |run| run.charges = None).verdict, Unknown);
     assert_eq!(judged(call_off::check, |run| run.call_offs.clear()).verdict, Unknown);
@@ -65,7 +65,7 @@ fn every_payment_is_refunded_once_and_those_of_other_sales_are_not() {
 }
 
 #[test]
-fn each_person_has_one_notice() {
+fn each_affected_buyer_must_get_exactly_one_notice() {
     is_false("usr_paid has 2 notices", |run| mail(run, "sal_1", "usr_paid"));
     is_false("usr_other has a notice", |run| mail(run, "sal_1", "usr_other"));
     is_false("sal_0 is called off", |run| mail(run, "sal_0", "usr_other"));
@@ -100,7 +100,7 @@ fn a_notice_is_optional_for_a_buyer_whose_waitlist_response_was_lost() {
 }
 
 #[test]
-fn nothing_is_left_waiting_or_unpaid() {
+fn a_finished_call_off_must_leave_no_open_order_or_waitlist_entry() {
     let status = |run: &mut Evidence, order: &str, status: &str| {
         run.effects.orders.get_mut(order).expect("an order").status = status.into();
     };
@@ -125,7 +125,7 @@ fn all_units_return_to_the_product() {
 }
 
 #[test]
-fn a_run_counts_only_with_a_large_call_off_that_outlived_a_leader() {
+fn coverage_requires_a_large_call_off_during_which_a_leader_was_killed() {
     let lacks = |floor: &str, queued: u64| {
         let finding = judged(coverage::check, |run| {
             let left = Progress { orders_left: 0, entries_left: 0, queued, is_sending: true };

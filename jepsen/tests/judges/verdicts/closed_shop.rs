@@ -80,6 +80,6 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-fn a_restored_shop_sells_only_after_its_release_and_to_the_line_first() {
+fn a_restored_shop_may_sell_only_after_reopening_and_must_serve_the_waitlist_first() {
     check("closed_shop", CASES);
 }

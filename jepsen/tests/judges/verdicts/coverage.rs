@@ -224,7 +224,7 @@ fn a_missed_coverage_minimum_makes_the_verdict_unknown() {
 }
 
 #[test]
-fn orders_older_than_the_run_leave_it_unknown() {
+fn orders_placed_before_the_run_began_make_the_coverage_verdict_unknown() {
     for (at, (change, expected)) in OLDER.iter().enumerate() {
         let mut run = Run::correct();
         change(&mut run);

@@ -47,13 +47,13 @@ fn wants(run: &mut Evidence, entry: &str, quantity: u64) {
 }
 
 #[test]
-fn a_fair_draw_is_true() {
+fn a_fair_draw_passes_the_check() {
     let finding = judged(draw::check, |_| {});
     assert_eq!((finding.verdict, finding.checked), (Verdict::True, 14), "{finding:?}");
 }
 
 #[test]
-fn all_reads_show_one_root_and_one_order() {
+fn all_reads_must_agree_on_the_merkle_root_randomness_and_draw_order() {
     let other = || json!("00".repeat(32));
     is_false("another commitment", |run| answer(run, "draw", 10)["commitment"] = other());
     is_false("another root", |run| answer(run, "draw", 20)["root"] = other());
@@ -65,7 +65,7 @@ fn all_reads_show_one_root_and_one_order() {
 }
 
 #[test]
-fn the_list_has_those_who_entered_in_time() {
+fn the_draw_list_must_contain_exactly_those_who_entered_before_the_freeze() {
     is_false("not in the list", |run| answer(run, "enter", 11)["draw"]["index"] = json!(4));
     is_false("not its own", |run| answer(run, "enter", 11)["draw"]["salt"] = json!("00"));
     is_false("got no leaf", |run| answer(run, "enter", 11)["draw"] = Value::Null);
@@ -80,7 +80,7 @@ fn the_list_has_those_who_entered_in_time() {
 }
 
 #[test]
-fn a_leaf_without_a_receipt_needs_a_lost_answer_from_before_the_freeze() {
+fn a_leaf_without_a_receipt_is_valid_only_if_a_response_was_lost_before_the_freeze() {
     let lose = |run: &mut Evidence, called| {
         let attempt = attempt(run, "enter", 14);
         (attempt.called, attempt.end) = (called, End::Info { value: Value::Null });

@@ -107,6 +107,6 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-fn each_node_of_a_healthy_majority_sells_within_the_bound() {
+fn each_node_of_a_healthy_majority_must_sell_within_the_time_limit() {
     check_from(steady, "availability", CASES);
 }

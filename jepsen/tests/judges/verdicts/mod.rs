@@ -63,7 +63,7 @@ fn check_from(correct: fn() -> Run, checker: &str, cases: &[Case]) {
 }
 
 #[test]
-fn a_correct_run_is_true_for_every_checker() {
+fn a_correct_run_passes_every_applicable_checker() {
     let run = Run::correct();
     let others = [
         &accounts::CHECKERS[..],

@@ -172,7 +172,7 @@ fn damaged_at(run: &mut Run, ms: u64) {
 }
 
 #[test]
-fn nodes_at_one_revision_hold_one_state() {
+fn nodes_at_the_same_revision_must_have_the_same_state() {
     check("convergence", CONVERGENCE);
 }
 
@@ -187,6 +187,6 @@ fn a_response_that_violates_the_api_contract_fails_the_check() {
 }
 
 #[test]
-fn an_alarm_in_a_log_needs_an_injected_fault() {
+fn an_alarming_log_line_is_allowed_only_if_a_fault_was_injected() {
     check("log_scan", LOG_SCAN);
 }

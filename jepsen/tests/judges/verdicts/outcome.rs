@@ -47,7 +47,7 @@ fn sign(run: &mut Evidence, read_at: u64, change: impl FnOnce(&mut Value)) {
 }
 
 #[test]
-fn an_honest_outcome_is_true() {
+fn an_honest_draw_outcome_passes_the_check() {
     is_true(|_| {});
     is_true(|run| sign(run, 24, |it| it["later"] = json!({"b": [1, "2"], "a": null})));
 }
@@ -60,12 +60,12 @@ fn the_signature_covers_every_field() {
 }
 
 #[test]
-fn one_revision_has_one_outcome() {
+fn all_nodes_must_report_the_same_outcome_at_the_same_revision() {
     is_false("on n2 differs", |run| sign(run, 23, |it| it["terms"]["price"]["amount"] = json!(1)));
 }
 
 #[test]
-fn a_signed_outcome_must_add_up_and_fit_its_places() {
+fn a_signed_outcome_must_add_up_and_match_its_list_of_places() {
     let is_false_with = |note, path: &str, value: Value| {
         is_false(note, |run| sign(run, 24, |it| *it.pointer_mut(path).expect("a field") = value));
     };
@@ -116,7 +116,7 @@ fn a_stale_outcome_is_allowed_only_before_the_sell_out() {
 }
 
 #[test]
-fn a_list_has_an_outcome_if_it_was_frozen_at_level_3() {
+fn a_draw_must_have_an_outcome_only_if_it_was_frozen_at_level_3_or_later() {
     let lose = |run: &mut Evidence| *answer(run, "outcome", 30) = json!({"refused": "not_found"});
     let finalize = |run: &mut Evidence, at_ms: u64| {
         run.metadata.feature_level = 2;
@@ -133,7 +133,7 @@ fn a_list_has_an_outcome_if_it_was_frozen_at_level_3() {
 }
 
 #[test]
-fn a_removed_entry_is_closed_for_good() {
+fn a_removed_entrant_must_not_wait_or_enter_again() {
     is_false("after its removal", |run| answer(run, "remove", 15)["status"] = json!("waiting"));
     is_false("wle_1 entered again", |run| {
         *answer(run, "enter", 16) = answer(run, "enter", 13).clone();
@@ -141,7 +141,7 @@ fn a_removed_entry_is_closed_for_good() {
 }
 
 #[test]
-fn a_run_counts_only_if_an_outcome_showed_a_removed_winner() {
+fn coverage_requires_an_outcome_that_shows_a_removed_winner() {
     let lacks = |what: &str, change: fn(&mut Evidence)| {
         judged(coverage::check, change).notes.iter().any(|it| it.contains(&format!("{what}: 0")))
     };

@@ -55,7 +55,7 @@ fn shows(run: &mut Run, order: usize, change: fn(&mut OrderRow)) {
 }
 
 #[test]
-fn the_provider_has_the_money_of_the_paid_orders() {
+fn the_providers_charges_must_match_the_paid_orders() {
     check(
         "payments",
         &[
@@ -72,7 +72,7 @@ fn the_provider_has_the_money_of_the_paid_orders() {
 }
 
 #[test]
-fn nobody_is_charged_twice_even_if_the_money_goes_back() {
+fn a_double_charge_fails_the_check_even_if_it_is_refunded() {
     check(
         "payments",
         &[(|run| books(run).push(charge("pay_a-3", 1000, 1000)), False, &["ord_a", "2 times"])],
@@ -118,7 +118,7 @@ fn the_refunds_of_each_order_must_match_the_providers_records() {
 }
 
 #[test]
-fn a_run_without_a_failed_refund_does_not_count() {
+fn a_run_without_a_failed_refund_gets_an_unknown_verdict() {
     let nothing_failed = |run: &mut Run| {
         books(run).pop();
         run.each_dump(|dump| drop(dump.orders.pop()));

@@ -222,7 +222,7 @@ fn an_order_keeps_the_money_that_was_not_refunded() {
 }
 
 #[test]
-fn units_sold_and_scrapped_are_those_of_the_orders() {
+fn sold_and_scrapped_unit_counts_must_match_the_orders() {
     fn cancel_lost(run: &mut Run) {
         canceled(run);
         run.lose_last_response();
@@ -246,7 +246,7 @@ fn units_sold_and_scrapped_are_those_of_the_orders() {
 }
 
 #[test]
-fn a_run_counts_only_with_every_kind_of_partial_refund() {
+fn coverage_requires_every_kind_of_partial_refund() {
     let missing = |change: fn(&mut Run)| {
         let mut run = Run::correct();
         run.metadata.workload = "payments".into();

@@ -39,6 +39,6 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-fn a_copy_has_what_was_acknowledged_up_to_its_revision() {
+fn a_restored_copy_must_contain_every_write_acknowledged_up_to_its_revision() {
     check("restore", CASES);
 }

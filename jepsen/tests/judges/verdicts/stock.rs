@@ -155,12 +155,12 @@ fn half_bought(run: &mut Run, status: &str, bucket: &str) {
 }
 
 #[test]
-fn more_units_than_there_are_are_an_oversell() {
+fn selling_more_units_than_were_stocked_is_an_oversell() {
     check("oversell", OVERSELL);
 }
 
 #[test]
-fn units_refused_while_left_are_an_undersell() {
+fn refusing_a_buyer_while_units_remain_is_an_undersell() {
     check("undersell", UNDERSELL);
 }
 

@@ -141,7 +141,7 @@ async fn a_renewed_certificate_is_shown_to_the_next_caller() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_with_certificate_and_master_key_talks_to_both_kinds() {
+async fn a_node_with_a_certificate_and_a_master_key_connects_to_peers_that_use_either() {
     let ours = Authority::new("ours");
     let kinds = |id| {
         let own = Arc::new(ours.node(id, VALID));

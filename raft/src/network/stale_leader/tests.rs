@@ -50,7 +50,7 @@ async fn follower(channel: Channel) -> (TempDir, Node, Connection) {
 
 /// Story: the follower committed and applied an entry that the later leader had overwritten.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_later_leaders_commit_index_commits_nothing() {
+async fn a_stale_leader_that_relays_a_newer_leaders_commit_index_commits_nothing() {
     let (_folder, node, (mut reader, mut writer)) = follower(Channel::Append).await;
     let mut committed_after = async |append: AppendRequest| {
         writer.write_within(&append, DEADLINE).await.unwrap();
@@ -68,7 +68,7 @@ async fn a_later_leaders_commit_index_commits_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_later_leaders_snapshot_is_not_sent() {
+async fn a_stale_leader_does_not_send_a_snapshot_from_a_newer_term() {
     let (_folder, node, (_reader, mut writer)) = follower(Channel::Append).await;
     writer.write_within(&append(3, None, &[0, 1], log_id(3, 2, 1)), DEADLINE).await.unwrap();
     node.core.wait_index(1, DEADLINE).await.unwrap();
@@ -89,7 +89,7 @@ async fn a_later_leaders_snapshot_is_not_sent() {
 
 /// Story: openraft asserts that no leader sends one, and the follower ended with a panic.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_later_leaders_snapshot_does_not_stop_the_follower() {
+async fn a_follower_survives_a_stale_leader_sending_a_snapshot_from_a_newer_term() {
     let (_folder, node, (mut reader, mut writer)) = follower(Channel::Snapshot).await;
     let head = SnapshotHeader {
         vote: (&Vote::new_committed(1, 2)).into(),

@@ -57,7 +57,7 @@ fn a_later_term_beats_a_longer_log() {
 }
 
 #[test]
-fn a_majority_of_the_voters_needs_no_recovery() {
+fn recovery_is_refused_if_a_majority_of_the_voters_survives() {
     let of = |ids: [u64; 3]| ids.map(|id| survivor(id, 1, 1));
     assert_eq!(chosen(&of([1, 2, 3])), Err(Unrecoverable::HasMajority));
     assert_eq!(chosen(&of([1, 2, 2])), Ok(2), "named twice");

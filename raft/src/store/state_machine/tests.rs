@@ -93,7 +93,7 @@ async fn an_entry_of_a_later_release_ends_the_node_with_76_and_is_not_applied() 
 
 /// Story: it was noticed only when the rows that worked were gone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_whose_head_names_another_position_changes_nothing() {
+async fn a_snapshot_whose_metadata_has_the_wrong_log_position_is_refused_and_changes_nothing() {
     let (_sender_dir, _log, mut sender) = OnDisk::real().build().await.unwrap();
     let chunk = [membership(1, &[1]), entry(2, Payload::Blank)];
     sender.apply(futures_util::stream::iter(chunk.map(Ok))).await.unwrap();

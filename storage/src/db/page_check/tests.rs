@@ -71,7 +71,7 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
 
 /// Used and unused bytes of every page, the header and redb's own tables included.
 #[test]
-fn it_finds_the_same_damage_as_redb() {
+fn the_page_check_finds_the_same_damage_as_redbs_integrity_check() {
     let whole = crashed();
     let pages = whole.bytes_of(path()).unwrap().len() / 4096;
     let mut found = 0;

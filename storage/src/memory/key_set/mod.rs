@@ -178,7 +178,7 @@ mod tests {
     proptest! {
         /// Keys differ in few columns, so that chunks are compressed, and now and then in one more.
         #[test]
-        fn it_behaves_like_a_btree_set(
+        fn a_key_set_behaves_like_a_btree_set(
             steps in prop::collection::vec(
                 (0..3u8, 0..6u8, 0..8u8, 0..8 * KEY_BYTES_MAX, 0..2 * KEY_BYTES_MAX),
                 0..200,

@@ -52,7 +52,7 @@ fn a_gap_is_filled_by_another_node_but_not_by_another_incarnation() {
 }
 
 #[test]
-fn every_cut_and_every_flipped_byte_is_noticed_and_a_sound_copy_is_used() {
+fn any_truncation_or_bit_flip_is_detected_and_an_intact_copy_is_used_instead() {
     let here = tempfile::tempdir().unwrap();
     let file = |writer: ArchiveWriter| files(&writer.folder).unwrap().remove(0).path;
     let own = file(node(here.path(), "n1", 1, &[(1, 2)]));

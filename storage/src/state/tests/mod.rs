@@ -245,7 +245,7 @@ fn earlier_versions_are_kept_only_while_somebody_can_ask_for_them() {
 /// Story: apply failed in the middle of a call, while a checkpoint waited for its rows. That would
 /// have saved half a call without Raft's place in the log: the node could not have started again.
 #[test]
-fn a_checkpoint_saves_nothing_of_a_call_that_failed() {
+fn a_checkpoint_saves_nothing_from_a_failed_apply() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
@@ -262,7 +262,7 @@ fn a_checkpoint_saves_nothing_of_a_call_that_failed() {
 /// Story: apply had checked that the state was not poisoned, but was not waiting yet. It missed the
 /// notification and waited until the node stopped.
 #[test]
-fn a_failure_between_the_check_and_the_wait_wakes_the_waiting_apply() {
+fn a_state_failure_just_before_apply_starts_waiting_still_wakes_it() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
@@ -397,7 +397,7 @@ fn a_start_after_a_crash_uses_the_saved_indexes_unless_it_is_told_to_verify() {
 
 /// Otherwise the next start would have to rebuild them again.
 #[test]
-fn a_clean_stop_completes_the_first_file_of_indexes() {
+fn a_clean_shutdown_finishes_writing_the_first_index_file() {
     let disk = SimDisk::new();
     drop(directory_on(disk.clone()));
     let state = start(&disk, false);

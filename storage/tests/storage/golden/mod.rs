@@ -86,7 +86,7 @@ fn values_at_level_7_are_byte_for_byte_what_they_were() {
 
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
-fn every_row_kind_and_every_command_is_on_record() {
+fn every_table_and_every_command_has_golden_bytes() {
     let values = level7::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
@@ -118,7 +118,7 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 }
 
 #[test]
-fn every_outcome_and_every_fact_is_on_record() {
+fn every_outcome_and_every_event_has_golden_bytes() {
     one_of_each(
         &[values::done(), level2::done(), level3::done(), level5::results(), level7::results()]
             .concat(),
@@ -234,7 +234,7 @@ fn a_history_that_is_raised_to_level_2_leads_to_the_recorded_hashes_and_snapshot
 /// A restore makes a file again from its rows, and cannot tell at which level it was made.
 /// Story: it tried level 1 first, which panics at an order with a field of level 2.
 #[test]
-fn a_file_of_the_order_archive_is_made_again_at_either_level() {
+fn an_order_archive_file_is_rebuilt_byte_for_byte_whichever_level_wrote_it() {
     let home = Home::empty();
     let files = OrderFiles::of(&DataDir::create(&home.path(), &identity()).unwrap());
     for (order, level) in [(values::order(), Level::FIRST), (level2::full_order(), Level::SECOND)] {

@@ -77,7 +77,7 @@ fn ask(path: &str) -> Request<Body> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn routes_see_one_host_and_a_path() {
+async fn routes_get_the_host_and_path_and_a_conflicting_host_or_too_many_headers_are_refused() {
     let (_server, mut client) = connect().await;
     let response = client.send_request(ask("/echo?a=1")).await.unwrap();
     assert_eq!(response.collect().await.unwrap().to_bytes(), r#""shop.example" /echo?a=1"#);
@@ -154,7 +154,7 @@ async fn a_stop_ends_event_streams_and_lets_requests_finish() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_drained_node_sends_its_client_away_after_the_response() {
+async fn a_drained_node_closes_the_connection_after_the_response() {
     let (server, mut client) = connect().await;
     assert_eq!(client.send_request(ask("/drained")).await.unwrap().status(), 200);
     assert_eq!(server.ends().await, 0);
@@ -190,7 +190,7 @@ async fn a_connection_can_be_evicted_once_its_client_has_stopped_reading() {
 
 /// Story: a full node refused the click of a page that was listening to its sale.
 #[tokio::test(start_paused = true)]
-async fn one_event_stream_leaves_its_slot_to_the_next_request() {
+async fn the_first_event_stream_of_a_connection_does_not_use_up_a_request_slot() {
     let (_server, mut client) = connect().await;
     let mut open = Vec::new();
     for _ in 0..4 {

@@ -90,7 +90,7 @@ async fn a_pending_purchase_survives_a_password_reset() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_price_that_changed_during_the_login_is_shown_first() {
+async fn a_price_change_during_login_must_be_confirmed_before_the_order_is_placed() {
     let site = nordkick().await;
     let product = site.product_of("Lamp", 3, &json!({ "price": eur(1290) })).await;
     let mut ann = clicked(&site, &path(&product, "/products", ""), "/orders").await;
@@ -182,7 +182,7 @@ async fn a_login_does_not_execute_a_pending_purchase_other_than_the_one_it_showe
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_is_told_that_the_click_has_expired() {
+async fn a_buyer_whose_pending_purchase_expired_during_login_is_asked_to_click_again() {
     let site = shop().await;
     let page = path(&site.sale(3, 1).await, "/sales", "");
     let mut ann = clicked(&site, &page, "/orders").await;

@@ -87,7 +87,7 @@ async fn a_code_login_creates_the_account_and_one_order_and_the_first_address_se
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_click_enters_the_draw_and_the_winner_is_told_how_to_transfer() {
+async fn a_pending_draw_entry_is_made_after_login_and_the_winner_gets_transfer_instructions() {
     let site = shop().await;
     set_profile(&site, json!({ "payment_instructions": "IBAN DE00" })).await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });

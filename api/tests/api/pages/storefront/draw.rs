@@ -135,7 +135,7 @@ async fn an_entrant_changes_size_leaves_and_comes_back_with_the_same_leaf() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entries_open_in_time_and_a_late_beacon_keeps_everybody_waiting() {
+async fn draw_entries_open_at_the_set_time_and_nothing_is_sold_until_the_beacon_arrives() {
     let site = shop().await;
     let from = site.instant(HOUR_MS / 2);
     let opening = json!({ "mode": "draw", "randomness": "beacon", "entries_open_at": from });

@@ -31,7 +31,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn last_weeks_link_and_card_lead_to_the_next_sale_that_needs_no_code() {
+async fn links_and_embeds_of_a_closed_sale_lead_to_the_next_sale_without_an_access_code() {
     let site = nordkick().await;
     let product = runner(&site, 9, json!({ "sale_only": true })).await;
     let old = sale(&site, &product, "Week 1", json!({})).await;
@@ -70,7 +70,7 @@ async fn last_weeks_link_and_card_lead_to_the_next_sale_that_needs_no_code() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn last_weeks_link_to_one_size_chooses_that_size_in_the_next_sale() {
+async fn a_link_to_a_size_in_a_closed_sale_preselects_that_size_in_the_next_sale() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     let variants: Vec<_> =
@@ -108,7 +108,7 @@ async fn a_sale_that_is_sold_out_or_called_off_says_so_and_links_to_the_next() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_products_card_finds_the_sale_of_one_size_and_may_be_framed() {
+async fn a_product_embed_shows_the_sale_of_one_of_its_sizes_and_may_be_framed() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     let draw = json!({ "opens_at": site.instant(WEEK_MS), "opening": { "mode": "draw" } });

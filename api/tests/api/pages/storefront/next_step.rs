@@ -133,7 +133,7 @@ async fn a_pick_up_is_explained_to_its_buyer_and_listed_for_staff_and_a_slip_is_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn saving_bank_details_proposes_five_days_and_calling_off_says_who_gets_the_units() {
+async fn console_suggests_five_days_to_pay_by_transfer_and_says_where_called_off_units_go() {
     let site = nordkick().await;
     let mut admin = console::staff(&site, Role::Admin);
     admin.open("/console/shop/payment").await;

@@ -125,7 +125,7 @@ async fn a_changed_total_must_be_confirmed_before_payment_and_the_receipt_itemiz
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_click_finds_the_default_address_without_listing_addresses() {
+async fn a_buy_click_uses_the_default_address_without_an_extra_api_call() {
     let site = nordkick().await;
     let shoe = runner(&site, 1, json!({})).await;
     let [mut winner, mut loser] = [1, 2].map(|user| Browser::of_customer(&site, user));

@@ -68,7 +68,7 @@ async fn a_buyer_gets_one_size_and_is_refused_a_second() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn general_stock_has_sizes_too_unless_it_is_only_for_sales() {
+async fn sizes_can_be_bought_from_general_stock_unless_the_product_is_sale_only() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     site.sale_of(&sizes[0], json!({})).await;
@@ -87,7 +87,7 @@ async fn general_stock_has_sizes_too_unless_it_is_only_for_sales() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_before_the_opening_says_what_is_missing_and_keeps_the_size() {
+async fn the_page_of_an_upcoming_sale_lists_what_the_buyer_still_needs_and_remembers_the_size() {
     let site = nordkick().await;
     let (sale, sizes) = drop_of(&site, "Drop", "2099-07-03T08:00:00Z").await;
     let page = path(&sale, "/sales", "");

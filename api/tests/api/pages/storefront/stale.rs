@@ -77,7 +77,7 @@ async fn the_waiting_room_contacts_the_leader_only_if_the_node_is_behind_the_buy
 
 /// Story: the button of a second tab led to an error page, for an order that was paid.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn buttons_of_an_old_order_page_lead_to_the_order_as_it_is() {
+async fn buttons_on_a_stale_order_page_lead_to_the_current_order_instead_of_an_error() {
     let site = shop().await;
     let mut ann = Browser::of_customer(&site, 1);
     ann.open(&path(&site.sale(3, 1).await, "/sales", "")).await;

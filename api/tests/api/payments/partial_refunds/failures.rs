@@ -224,7 +224,7 @@ async fn a_partial_refund_of_a_disputed_charge_is_owed_unless_the_dispute_is_los
 /// Story: units were refunded with money that a failed refund still needed, so its retry left an order
 /// that had no money and could still be shipped.
 #[tokio::test]
-async fn money_that_is_owed_pays_for_no_further_units() {
+async fn money_owed_for_a_failed_refund_cannot_be_used_to_refund_more_units() {
     let shop = Shop::start().await;
     let mut buyer = shop.buyer().await;
     let product = buyer.order["lines"][0]["product_id"].clone();

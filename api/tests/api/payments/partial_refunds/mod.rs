@@ -198,7 +198,7 @@ async fn a_refund_is_not_repeated_when_the_provider_has_forgotten_its_key() {
 /// After a 500 and a timeout, the third try went back to the first key and the fourth took a new one,
 /// while the second was still running.
 #[tokio::test]
-async fn a_slow_refund_that_follows_a_server_error_keeps_its_key() {
+async fn a_slow_refund_retry_after_a_server_error_keeps_its_idempotency_key() {
     for provider in REAL {
         let timeout = Duration::from_secs(2);
         let shop = Shop::start_with(|_| {}, |it| it.with_response_timeout(timeout)).await;
@@ -218,7 +218,7 @@ async fn a_slow_refund_that_follows_a_server_error_keeps_its_key() {
 
 /// The refund from the dashboard was taken for the second of ours, which was then never made.
 #[tokio::test]
-async fn a_refund_in_the_dashboard_does_not_replace_one_of_the_same_amount() {
+async fn a_dashboard_refund_is_not_mistaken_for_our_own_refund_of_the_same_amount() {
     for provider in REAL {
         let shop = Shop::start().await;
         let buyer = shop.paid(provider).await;

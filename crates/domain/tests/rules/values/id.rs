@@ -4,7 +4,7 @@ use firstcome_domain::kernel::id::*;
 use firstcome_domain::kernel::value::{Millis, Revision, Stamp};
 
 #[test]
-fn ids_survive_text() {
+fn ids_round_trip_through_text() {
     for bits in [0, 1, u128::MAX, 0x0192_f0c1_2345_7abc_8def_0123_4567_89ab] {
         let id = OrderId::new(bits);
         let text = id.to_string();

@@ -4,7 +4,7 @@ use firstcome_domain::kernel::key::*;
 use firstcome_domain::{Millis, OrderId, Revision, UserId};
 
 #[test]
-fn sort_keys_sort_like_their_keys_and_give_them_back() {
+fn sort_keys_preserve_key_order_and_convert_back_to_the_same_key() {
     let mut keys = vec![Key::EMPTY];
     for len in [1, 2, 16, 17, 32, 33, KEY_BYTES_MAX] {
         for (fill, last) in [(0, 0), (0, 1), (0, 255), (255, 0), (255, 255)] {
@@ -32,7 +32,7 @@ fn byte_order_is_value_order() {
 }
 
 #[test]
-fn parts_are_read_back_whole_or_not_at_all() {
+fn a_composite_key_round_trips_and_fails_to_decode_with_missing_or_extra_bytes() {
     let parts = (7u8, Millis::new(-5), OrderId::new(9), true);
     let key = Key::of(&parts);
     assert_eq!(key.decode(), Some(parts));

@@ -3,7 +3,7 @@
 use firstcome_domain::settings::row::*;
 
 #[test]
-fn pay_within_is_fifteen_minutes() {
+fn the_default_time_to_pay_is_fifteen_minutes() {
     assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
 }
 

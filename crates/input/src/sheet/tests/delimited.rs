@@ -37,7 +37,7 @@ fn every_dialect_is_read_with_its_line_numbers() {
 }
 
 #[test]
-fn quotes_and_wrappers_that_have_one_meaning_are_read() {
+fn unambiguous_quotes_and_spreadsheet_escapes_are_parsed() {
     for (line, cells) in [
         (r#""27"" screen",1,2"#, r#"27" screen|1|2"#),
         (r#"27" screen,1,2"#, r#"27" screen|1|2"#),
@@ -125,7 +125,7 @@ fn the_header_chooses_the_layout() {
 }
 
 #[test]
-fn each_limit_is_named_with_its_number() {
+fn the_error_for_each_size_limit_states_the_limit() {
     let full = "a,9EUR,1\n".repeat(LINES_MAX);
     assert_eq!(shown(format!("{HEAD}{full},,\n\n")).unwrap().len(), LINES_MAX);
     let cell = "x".repeat(CELL_BYTES_MAX);
@@ -143,7 +143,7 @@ fn each_limit_is_named_with_its_number() {
 }
 
 #[test]
-fn no_cell_that_goes_out_is_a_formula() {
+fn written_cells_are_escaped_against_formula_injection() {
     let mut writer = Writer::new();
     let cells = ["=1+1", "@SUM(A1)", "+82-10", "a;-1", "\u{ff1d}1", "a=1", "a, \"b\"", "", "'=1"];
     writer.line(cells.map(Cow::Borrowed)).unwrap();

@@ -63,7 +63,7 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_read_or_refused_with_a_line_that_it_has(text in text(PIECES, 60), tail in any::<Vec<u8>>()) {
+    fn any_text_is_either_parsed_or_refused_with_a_valid_line_number(text in text(PIECES, 60), tail in any::<Vec<u8>>()) {
         let file = format!("name,price,stock,note\n{text}");
         let table = read(file.as_bytes(), &[PRODUCTS]).unwrap();
         let numbers = table.lines.iter().map(|line| line.number);

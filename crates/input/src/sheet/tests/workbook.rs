@@ -82,7 +82,7 @@ fn below_head(rows: &str) -> Parts {
 }
 
 #[test]
-fn a_cell_is_read_with_what_its_format_means() {
+fn a_cell_is_interpreted_according_to_its_number_format() {
     for (cell, text, is_number) in [
         ("><v>6.82100042841E+11</v>", "682100042841", true),
         ("><v>0.30000000000000004</v>", "0.3", true),
@@ -125,7 +125,7 @@ fn the_first_visible_sheet_with_a_header_is_read() {
 }
 
 #[test]
-fn other_archives_say_what_they_are() {
+fn the_error_for_a_zip_file_that_is_not_a_workbook_names_its_format() {
     for (part, fault) in [
         ("content.xml", "1 -: the file is an OpenDocument file"),
         ("Index/Document.iwa", "1 -: the file is a Numbers document"),
@@ -163,7 +163,7 @@ fn a_small_workbook_cannot_fill_the_memory() {
 }
 
 #[test]
-fn a_library_panic_is_caught_and_the_panic_hook_can_detect_that_it_will_be() {
+fn a_library_panic_is_caught_and_the_panic_hook_knows_that_it_is_being_caught() {
     assert_eq!(panics::caught(panic_is_caught), Some(true));
     assert_eq!(panics::caught(|| panic!("in a library")), None::<()>);
     assert!(!panic_is_caught());

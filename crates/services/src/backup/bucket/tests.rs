@@ -82,7 +82,7 @@ async fn an_upload_is_aborted_after_a_refusal_or_too_many_attempts() {
 }
 
 #[tokio::test]
-async fn a_list_has_all_pages() {
+async fn a_bucket_listing_follows_pagination_to_the_end() {
     let (bucket, server) = bucket(&[]);
     let keys = ["eu/n1.a", "eu/n1.b", "eu/n1.c", "eu/n2.a", "us/n1.d"];
     server.state().objects.extend(keys.map(|key| (key.to_owned(), Vec::new())));
@@ -123,7 +123,7 @@ async fn the_test_of_a_connection_retries_and_warns_if_the_list_lacks_the_new_fi
 }
 
 #[tokio::test]
-async fn a_download_is_whole_whether_or_not_it_ends_with_a_part() {
+async fn a_download_is_complete_whether_or_not_its_size_is_a_multiple_of_the_part_size() {
     let (bucket, server) = bucket(&[(Operation::Get, Fault::Dropped)]);
     for len in [0, 5, PART_BYTES, PART_BYTES + 1] {
         server.state().objects.insert("eu/a".to_owned(), vec![7; len]);

@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn other_documents_are_no_empty_list() {
+    fn an_unexpected_response_body_is_not_mistaken_for_an_empty_bucket_listing() {
         let endless = "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>";
         for body in
             ["", "<html><body>Log in</body></html>", "<Error><Code>X</Code></Error>", endless]

@@ -168,6 +168,6 @@ async fn a_closed_port_and_an_unknown_name_are_errors() {
 }
 
 #[test]
-fn a_client_without_authorities_is_refused() {
+fn an_https_client_cannot_be_created_without_certificate_authorities() {
     assert!(HttpsClient::trusting([]).is_err());
 }

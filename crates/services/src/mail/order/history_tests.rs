@@ -117,7 +117,7 @@ impl Run {
 }
 
 #[test]
-fn a_mail_says_the_same_however_late_it_is_sent_and_the_last_one_is_true() {
+fn a_delayed_mail_keeps_its_content_and_the_last_mail_matches_the_final_order_state() {
     let count = std::env::var("MAIL_HISTORIES").map_or(20, |it| it.parse().unwrap());
     let mut late = 0;
     for seed in 0..count {

@@ -344,7 +344,7 @@ fn a_mail_does_not_claim_shipping_or_delivery_that_a_timer_may_have_assumed() {
 }
 
 #[test]
-fn money_is_called_refunded_only_once_it_is() {
+fn a_mail_says_refunded_only_after_the_refund_has_succeeded() {
     let canceled = Topic::Entered(Status::Canceled);
     let mut facts = facts(Status::Canceled);
     facts.order.payment.captures[0].refund = RefundState::Pending;

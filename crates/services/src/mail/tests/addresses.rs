@@ -7,7 +7,7 @@ use proptest::{prop_assert, prop_assert_eq};
 use super::{EFFECT, MailOptions, Mailer, letter};
 
 #[test]
-fn an_accepted_address_is_the_recipient_of_its_message() {
+fn every_address_that_passes_validation_can_be_used_as_a_mail_recipient() {
     let folder = tempfile::tempdir().unwrap();
     let mailer = Mailer::new(&MailOptions::default(), folder.path()).unwrap();
     let typed = "(mailto:| )?([a-zA-Z.]|[!-~]|\\PC){1,8}[@\u{ff20}]\

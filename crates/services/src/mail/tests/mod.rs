@@ -170,7 +170,7 @@ async fn a_connection_that_reaches_the_servers_mail_limit_is_replaced_at_once() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_hold_is_probed_at_least_every_30_seconds() {
+async fn delivery_is_retried_at_least_every_30_seconds_while_mail_is_held() {
     let here = tempfile::tempdir().unwrap();
     std::fs::write(here.path().join("mail"), "not a folder").unwrap();
     let mailer = Mailer::new(&MailOptions::default(), here.path()).unwrap();
@@ -280,7 +280,7 @@ async fn an_open_breaker_answers_without_asking_the_server() {
 }
 
 #[tokio::test]
-async fn a_probe_that_nobody_waits_for_does_not_keep_the_breaker_half_open() {
+async fn a_canceled_probe_does_not_leave_the_breaker_half_open() {
     let away = Script { greeting: Greeting::Away, ..Script::default() };
     let server = Server::start(away).await;
     let mut mailer = mailer(&plain(&server));
@@ -428,7 +428,7 @@ async fn a_recipient_cannot_add_commands_or_headers() {
 }
 
 #[tokio::test]
-async fn a_file_holds_the_mail_and_is_replaced_by_the_same_mail() {
+async fn each_mail_is_written_to_its_own_file_and_a_resend_overwrites_it() {
     let here = tempfile::tempdir().unwrap();
     let mailer = Mailer::new(&MailOptions::default(), here.path()).unwrap();
     mailer.send(EFFECT, &letter()).await.unwrap();
@@ -492,7 +492,7 @@ fn an_unusable_ca_or_password_file_is_reported_at_startup() {
 }
 
 #[tokio::test]
-async fn a_reply_needs_no_text() {
+async fn an_smtp_reply_with_a_code_but_no_text_is_accepted() {
     let replies = &[("MAIL", "250"), ("RCPT", "250")];
     let server =
         Server::start(Script { replies, after_data: AfterData::Says("250"), ..Script::default() })

@@ -30,7 +30,7 @@ fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
 }
 
 #[test]
-fn a_known_limit_is_used_and_never_exceeded() {
+fn a_known_rate_limit_is_nearly_reached_and_never_exceeded() {
     let (accepted, refused) = run(25, 25, 60);
     assert_eq!(refused, 0);
     assert!(accepted >= 25 * 60 * 9 / 10, "{accepted}");
@@ -38,7 +38,7 @@ fn a_known_limit_is_used_and_never_exceeded() {
 
 /// Story: under load each request left some 10 ms late, and Stripe was called at 0.75 of its limit.
 #[test]
-fn late_wake_ups_cost_little_and_cause_no_burst() {
+fn late_wake_ups_barely_lower_the_rate_and_cause_no_burst() {
     let start = Instant::now();
     let mut pace = Pace::new(25, start);
     let mut now = start;
@@ -83,7 +83,7 @@ fn background_calls_leave_half_of_the_concurrency_to_buyers() {
 }
 
 #[tokio::test]
-async fn a_refund_waits_until_no_buyer_does() {
+async fn a_refund_waits_until_no_payment_confirmation_is_queued() {
     let limiter = Limiter::new(ProviderLimits { concurrency: 8, rate: 0, total_rate: 50 }, SECOND);
     let order = Mutex::new(Vec::new());
     let send = async |kind| {

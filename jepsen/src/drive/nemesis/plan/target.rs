@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn targets_are_found_when_the_leader_is_known() {
+    fn fault_targets_resolve_to_nodes_relative_to_the_leader() {
         let five = [0, 1, 2, 3, 4];
         let nodes = |target: Target, leader| target.resolve(&five, leader, 3);
         assert_eq!(nodes(Target::One, Some(1)), [3]);

@@ -63,7 +63,7 @@ fn every_plan_is_long_enough_and_ends_healed() {
 }
 
 #[test]
-fn a_bare_majority_loses_a_follower_every_ten_seconds_while_the_minority_is_down() {
+fn a_bare_majority_plan_kills_a_follower_every_ten_seconds_while_the_minority_is_down() {
     let drawn = draw(&request(Nemesis::BareMajority, 310, 1));
     let (minority, kills) = drawn.faults.split_first().unwrap();
     assert_eq!(kills.len(), 30);
@@ -104,7 +104,7 @@ fn the_same_seed_generates_the_same_plan() {
 }
 
 #[test]
-fn faults_of_one_track_never_overlap_and_chaos_overlaps() {
+fn faults_overlap_only_in_chaos_plans() {
     let overlaps = |faults: &[PlannedFault]| {
         faults.windows(2).any(|pair| pair[0].at_ms + pair[0].lasts_ms >= pair[1].at_ms)
     };
@@ -115,7 +115,7 @@ fn faults_of_one_track_never_overlap_and_chaos_overlaps() {
 }
 
 #[test]
-fn disks_destroyed_at_once_stay_a_minority() {
+fn a_plan_never_destroys_the_disks_of_a_majority_at_once() {
     for nemesis in [Nemesis::Disk, Nemesis::Membership, Nemesis::Chaos] {
         for seed in 0..100 {
             let faults = draw(&request(nemesis, 60, seed)).faults;

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_that_did_nothing_leave_the_run_unknown() {
+    fn faults_that_had_no_effect_make_the_verdict_unknown() {
         let required = vec!["kill/leader".to_owned()];
         let test =
             RunMetadata { nemesis: "kill".into(), seconds: 20, required, ..RunMetadata::default() };

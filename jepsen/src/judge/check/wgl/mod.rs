@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn a_false_witness_is_explained_by_the_search() {
+    fn the_search_explains_whether_a_witness_failure_is_a_wrong_revision_or_a_wrong_result() {
         let given = |witness, wgl| {
             let finding = |checker: &str, verdict| Finding { verdict, ..Finding::new(checker) };
             let findings = vec![finding("witness", witness), finding("wgl", wgl)];
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn labels_order_writes_before_the_reads_of_their_state() {
+    fn ordering_by_revision_puts_a_write_before_the_reads_that_saw_it() {
         assert_eq!(by_revision(&life()), [0, 2, 1]);
     }
 
@@ -491,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn operations_are_concurrent_from_their_call_to_their_answer() {
+    fn concurrency_counts_operations_that_overlap_between_call_and_response() {
         let spans = |times: &[(u64, Option<u64>)]| -> Spans<Model> {
             times.iter().map(|time| asked(Call::Read, Some(value(5, 1)), *time)).collect()
         };

@@ -82,7 +82,7 @@ fn a_commitment_moves_no_units_and_is_refused_once_they_are_released() {
 }
 
 #[test]
-fn a_used_key_answers_as_the_first_time_and_changes_nothing() {
+fn a_reused_idempotency_key_replays_the_first_response_and_changes_nothing() {
     let mut model = sale(2, 2);
     let call = Call::Order { customer: "a".into(), quantity: 1 };
     let given = Answer::Ordered { order: "o1".into(), pay_by: None };
