@@ -508,8 +508,6 @@ fn staff_commands_send_the_expected_api_requests() {
     );
     let quiet = ask(here, &node, &[create.as_slice(), &more, &["--quiet"]].concat());
     assert!(stderr(&quiet).contains("--quiet does not print the key"), "{}", stderr(&quiet));
-    let own = ask(here, &node, &["order", "list"]);
-    assert!(stderr(&own).contains("--staff lists those of all customers"), "{}", stderr(&own));
     node.requests();
     let order = ["order", "create", "--sale", "sal_1", "--key", "k"];
     for (who, member, value) in [

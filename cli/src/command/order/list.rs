@@ -1,5 +1,7 @@
 //! `firstcome order list`.
 
+use std::io::{self, IsTerminal as _};
+
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
@@ -72,7 +74,8 @@ impl Args {
         let list =
             named.into_iter().fold(list, |list, (name, value)| list.filter(name, value.as_ref()));
         let text = |page: &List<OrderBody>| {
-            if page.data.is_empty() && !self.staff {
+            // A person may take an empty table for a shop without orders. A script needs no such note.
+            if page.data.is_empty() && !self.staff && io::stderr().is_terminal() {
                 output::remark(
                     format,
                     "these are only your own orders; --staff lists those of all customers",
