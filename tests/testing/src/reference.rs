@@ -6,7 +6,7 @@
 use std::path::Path;
 use std::{env, fs};
 
-/// Asserts that the page `docs/reference/NAME.md` ends with `generated`. The text above the first line of
+/// Asserts that the page `name` of the reference ends with `generated`. The text above the first line of
 /// `generated` is the page's introduction, which is written by hand.
 #[track_caller]
 pub fn check(name: &str, generated: &str) {
@@ -23,7 +23,7 @@ pub fn check(name: &str, generated: &str) {
     }
 }
 
-/// Converts the manual's address `/manual/PAGE#ANCHOR` to a link that works in a reference page, both in
+/// Converts an address such as `/manual/limits#selling` to a link that works in a reference page, both in
 /// the repository and on a node.
 pub fn link_to(address: &str) -> String {
     let name = address.trim_start_matches("/manual").trim_start_matches('/');
